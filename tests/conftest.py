@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 from xdist.scheduler import LoadScopeScheduling
 
-from ktui.adapters.common.garbage import collect_with_short_pauses
+from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 from tests.support import patience
 from tests.support.parsed_styles import parse_styles_once
 from tests.support.quiet_loop import look_instead_of_sleeping

@@ -9,7 +9,7 @@ from typing import Final
 import pytest
 
 from ktui.tui.actions import paths
-from ktui.tui.profiles import config, problem_table, profile, secret_values
+from ktui.tui.profiles import config, problem_table, profile, secret_sources
 
 ROOT: Final = Path(__file__).resolve().parents[1]
 REFERENCE: Final = ROOT / "docs/configuration.md"
@@ -33,7 +33,7 @@ def documented(heading: str) -> set[str]:
         ("Top-level keys", config.SETTINGS),
         ("Profile keys", profile.SETTINGS),
         ("Lag thresholds and ignored problems", problem_table.SETTINGS),
-        ("Secrets", secret_values.SOURCES),
+        ("Secrets", secret_sources.SOURCES),
     ],
 )
 def test_the_reference_lists_exactly_the_accepted_keys(heading: str, keys: tuple[str, ...]) -> None:

@@ -30,9 +30,11 @@ main()
 """
 RUN_KTUI_TO_ITS_END = RUN_KTUI_TO_ITS_HELP.replace("sys.exit(code)", "sys.exit(0)")
 UNUSED_BY_ONE_SHOT_COMMANDS = (
-    "adapters.timeline", "adapters.live.picture", "adapters.rates.view", "adapters.rates.sampling", "adapters.records",
-    "adapters.changes.spec", "adapters.changes.operator", "adapters.changes.operations", "adapters.common.masking",
-    "adapters.authentication.client_properties", "tui.actions", "tui.kinds", "tui.views.groups",
+    "adapters.timeline", "adapters.live.state_publisher", "adapters.rates.snapshot", "adapters.rates.sampling",
+    "adapters.records",
+    "adapters.changes.topic_spec", "adapters.changes.executor", "adapters.changes.operations",
+    "adapters.common.masking",
+    "adapters.authentication.client_properties", "tui.actions", "tui.resources", "tui.views.groups",
 )  # fmt: skip
 HELP_MODULES = 120
 
@@ -80,7 +82,7 @@ def test_the_first_frame_is_drawn_before_textual_and_the_kafka_libraries_are_loa
 
 
 def test_the_first_picture_is_drawn_before_textual_is_loaded() -> None:
-    _, loaded = loaded_by(f"import ktui.tui.application.first_picture\n{REPORT}")
+    _, loaded = loaded_by(f"import ktui.tui.application.startup_preview\n{REPORT}")
     assert loaded.isdisjoint(("textual", "plotext", "ktui.tui.application.app"))
 
 
@@ -90,13 +92,13 @@ def test_the_second_frame_needs_one_view_and_no_change() -> None:
     )
     assert {name for name in loaded if name.startswith("ktui.adapters.changes.operations")} == set()
     assert loaded.isdisjoint(
-        ("ktui.tui.dialogs.opening", "ktui.tui.views.tail.view", "ktui.adapters.changes.operator")
+        ("ktui.tui.dialogs.opening", "ktui.tui.views.tail.view", "ktui.adapters.changes.executor")
     )
 
 
 def test_what_is_loaded_behind_the_first_frame_is_all_that_keys_open() -> None:
     _, loaded = loaded_by(
-        "import ktui.tui.application.app\nfrom ktui.adapters.common.yield_to_screen import ScreenPriority\n"
+        "import ktui.tui.application.app\nfrom ktui.adapters.common.ui_priority import ScreenPriority\n"
         f"from ktui.tui.application import preload; preload._import_modules(ScreenPriority())\n{REPORT}"
     )
     screens = {name for name in modules("tui") if name.startswith("ktui.tui.views.")}
@@ -135,7 +137,7 @@ def test_a_connection_loads_no_consumer_and_who_asks_for_one_gets_it() -> None:
 
 
 def test_one_picture_loads_nothing_of_rates_and_changes() -> None:
-    _, loaded = loaded_by(f"import ktui.adapters.live.one_round, ktui.tui.cli.cluster.status; {REPORT}")
+    _, loaded = loaded_by(f"import ktui.adapters.live.oneshot, ktui.tui.cli.cluster.status; {REPORT}")
     for part in ("changes.operator", "rates.sampling", "records"):
         assert not {name for name in loaded if name.startswith(f"ktui.adapters.{part}")}, part
 
@@ -143,15 +145,18 @@ def test_one_picture_loads_nothing_of_rates_and_changes() -> None:
 @pytest.mark.parametrize(
     ("command", "also_unused"),
     [
-        ("topic list", ("adapters.groups", "adapters.connectors", "adapters.live.problems")),
-        ("topic describe orders", ("adapters.groups", "adapters.connectors", "adapters.live.problems")),
-        ("group list", ("adapters.groups.book", "adapters.connectors", "adapters.live.problems")),
-        ("status", ("adapters.groups.book", "adapters.rates")),
+        ("topic list", ("adapters.groups", "adapters.connectors", "adapters.live.problem_detector")),
+        (
+            "topic describe orders",
+            ("adapters.groups", "adapters.connectors", "adapters.live.problem_detector"),
+        ),
+        ("group list", ("adapters.groups.store", "adapters.connectors", "adapters.live.problem_detector")),
+        ("status", ("adapters.groups.store", "adapters.rates")),
     ],
 )
 def test_a_one_shot_command_loads_only_what_it_uses(command: str, also_unused: tuple[str, ...]) -> None:
     # The refused connection ends the command early, so the modules that print a status are imported here.
-    printers = "from ktui.tui.cli.cluster import status_json, status_text, status_wrong\n"
+    printers = "from ktui.tui.cli.cluster import status_json, status_text, status_problems as status_wrong\n"
     program = printers * (command == "status") + RUN_KTUI_TO_ITS_END
     _, loaded = loaded_by(program, *command.split(), "-b", closed_port())
     assert "ktui.adapters.live.snapshot_reducer" in loaded

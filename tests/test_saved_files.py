@@ -20,8 +20,8 @@ from ktui.adapters.authentication.security import (
 )
 from ktui.adapters.authentication.token_endpoint import fetch_oauth_token
 from ktui.adapters.changes.groups.offsets_file import read_offsets
-from ktui.adapters.changes.reassignments.move_file import read_reassignment_file
-from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
@@ -38,8 +38,8 @@ from ktui.adapters.schemas.field import SchemaField
 from ktui.adapters.zookeeper.connection.zk_config import ZkConfig, parse_zk_config, read_zk_config
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 from ktui.tui.profiles.config import read_config
-from ktui.tui.profiles.secret_values import read_secret
-from ktui.tui.profiles.values import ConfigTable
+from ktui.tui.profiles.secret_sources import read_secret
+from ktui.tui.profiles.table import ConfigTable
 from tests.support.as_saved import check_saved
 
 Chance = random.Random

@@ -11,15 +11,15 @@ import pytest
 
 from ktui.adapters.changes.groups.reset_change import parse_topic_selection
 from ktui.adapters.changes.quotas.quota_fields import QUOTA_FIELDS
-from ktui.adapters.changes.reassignments.wanted import parse_assignments, parse_partitions
-from ktui.adapters.changes.spec import parse_assignment, parse_configs, to_broker_value
+from ktui.adapters.changes.reassignments.request import parse_assignments, parse_partitions
+from ktui.adapters.changes.topic_spec import parse_assignment, parse_configs, to_broker_value
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.filters.filter_operands import parse_partition_list
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.parsing.fields import FieldTimeContext, parse_field_value
+from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.records.filters.operands import parse_partition_list
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset, parse_start
-from ktui.adapters.typed.durations import parse_duration_ms
-from ktui.adapters.typed.fields import FieldTimeContext, parse_field_value
-from ktui.adapters.typed.sizes import parse_size_bytes
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 
 Chance = random.Random
@@ -104,7 +104,8 @@ READERS: Final[dict[str, tuple[Callable[[str], object], Callable[[Chance], tuple
     "topics with partitions": (
         lambda text: parse_partitions([text]), lambda chance: (spaced(chance, "a", ":", "0", ",", "3"), {"a": (0, 3)})
     ),
-    "topics of a reset": (parse_topic_selection, lambda chance: (spaced(chance, "a", ":", "0", ",", "3"), ("a", (0, 3)))),
+    "topics of "
+    "a reset": (parse_topic_selection, lambda chance: (spaced(chance, "a", ":", "0", ",", "3"), ("a", (0, 3)))),
     "moves": (
         lambda text: parse_assignments([text]),
         lambda chance: (spaced(chance, "a", ":", "0", "=", "1", ":", "2"), {("a", 0): (1, 2)}),

@@ -6,14 +6,14 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from typing import Final
 
 from ktui.adapters.alerts.model import BLIND, Sighting
-from ktui.adapters.cluster.disks import copies, growth
+from ktui.adapters.cluster.disks import growth, reassignment_progress
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, PartitionHealth
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, MIN_ISR, NOT_REPORTED, BrokerState, ClusterSnapshot
 from ktui.adapters.groups.availability import Availability
-from ktui.adapters.groups.judgement import DEFAULT_STALL_TIMEOUT_S, has_age
+from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
-from ktui.adapters.groups.view import GroupsSnapshot
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity, problem_key
 from ktui.adapters.timeline.kinds import EventKind as Step
 
@@ -90,7 +90,7 @@ _LISTED_LATE: Final = frozenset(
 _MARGIN_S: Final = 120.0
 _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     ProblemKind.DISK_FULL: growth.MIN_HISTORY_S + growth.SAMPLE_INTERVAL_S + _MARGIN_S,
-    ProblemKind.MOVE_STUCK: copies.STALLED_AFTER_S + _MARGIN_S,
+    ProblemKind.MOVE_STUCK: reassignment_progress.STALLED_AFTER_S + _MARGIN_S,
     ProblemKind.THROTTLE_LEFT: _MARGIN_S,
     ProblemKind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
     ProblemKind.CERTIFICATE_ENDS: _MARGIN_S,

@@ -25,14 +25,14 @@ from typing import Final
 from urllib.parse import urlsplit
 
 from ktui import __version__
-from ktui.adapters.alerts.documents import alert_document, alertmanager_payload, webhook_document
 from ktui.adapters.alerts.model import Alert
+from ktui.adapters.alerts.payloads import alert_document, alertmanager_payload, webhook_document
 from ktui.adapters.common.errors import AdapterError, ConfigError
-from ktui.adapters.common.login_tries import LoginBackoff
+from ktui.adapters.common.login_backoff import LoginBackoff
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.routes.web import NoRedirects, create_opener
-from ktui.adapters.routes.web_server import describe_http_error
+from ktui.adapters.tunnels.json_client import describe_http_error
+from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
 RESPONSE_TIMEOUT_S: Final = 10.0
 COMMAND_TIMEOUT_S: Final = 30.0

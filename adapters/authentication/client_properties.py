@@ -5,21 +5,28 @@ Properties unrelated to security are ignored.
 
 from __future__ import annotations
 
+import urllib.parse
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
+from importlib.util import find_spec
 from pathlib import Path
+from typing import Final
 
-from ktui.adapters.authentication.client_login import parse_sasl_login
-from ktui.adapters.authentication.client_stores import parse_tls_settings
-from ktui.adapters.authentication.other_names import with_java_names
+from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
+from ktui.adapters.authentication.property_aliases import with_java_names
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import (
+    AwsLogin,
+    KerberosLogin,
+    Mechanism,
+    OAuthLogin,
     PasswordLogin,
     Security,
     SecurityProtocol,
     TlsSettings,
 )
+from ktui.adapters.authentication.ssl_properties import parse_tls_settings
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
@@ -27,6 +34,205 @@ from ktui.adapters.common.java_properties import (
     read_properties,
     read_properties_variants,
 )
+from ktui.adapters.common.secret import Secret
+
+_JAAS: Final = "sasl.jaas.config"
+_MECHANISM: Final = "sasl.mechanism"
+_TOKEN_URL: Final = "sasl.oauthbearer.token.endpoint.url"
+_CLIENT_ID: Final = "sasl.oauthbearer.client.credentials.client.id"
+_CLIENT_SECRET: Final = "sasl.oauthbearer.client.credentials.client.secret"
+_ASSERTION: Final = "sasl.oauthbearer.assertion.file"
+_RETRIEVER: Final = "sasl.oauthbearer.jwt.retriever.class"
+_JWT_BEARER_RETRIEVER: Final = "JwtBearerJwtRetriever"
+_RETRIEVERS: Final = (
+    _JWT_BEARER_RETRIEVER, "ClientCredentialsJwtRetriever", "FileJwtRetriever", "DefaultJwtRetriever",
+)  # fmt: skip
+_SIGNING_KEY: Final = "sasl.oauthbearer.assertion.private.key.file"
+_DEFAULT_HANDLER: Final = "OAuthBearerLoginCallbackHandler"
+_MODULES: Final = {
+    Mechanism.PLAIN: "PlainLoginModule",
+    Mechanism.SCRAM_SHA_256: "ScramLoginModule",
+    Mechanism.SCRAM_SHA_512: "ScramLoginModule",
+    Mechanism.OAUTHBEARER: "OAuthBearerLoginModule",
+    Mechanism.GSSAPI: "Krb5LoginModule",
+}
+_EXTENSION_PREFIX: Final = "extension_"
+_SERVICE: Final = "sasl.kerberos.service.name"
+_AWS_MECHANISM: Final = "AWS_MSK_IAM"
+_AWS_MODULE: Final = "IAMLoginModule"
+_AWS_HANDLER: Final = "IAMOAuthBearerLoginCallbackHandler"
+_AWS_PACKAGE: Final = "aws_msk_iam_sasl_signer"
+_HANDLER: Final = "sasl.login.callback.handler.class"
+
+
+def parse_sasl_login(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogin | KerberosLogin:
+    """Build the SASL credentials from the `sasl.*` properties.
+
+    Raises ConfigError if they are incomplete or unsupported. The message never quotes the value of a JAAS
+    option.
+    """
+    if (properties.text(_MECHANISM) or "").upper() == _AWS_MECHANISM:
+        return _parse_aws_login(
+            properties, _MECHANISM, _jaas_options(properties, _AWS_MECHANISM, _AWS_MODULE)
+        )
+    mechanism = _parse_mechanism(properties)
+    has_id = properties.text(_CLIENT_ID) is not None or properties.text(_ASSERTION) is not None
+    if properties.text(_JAAS) is None and not (mechanism is Mechanism.OAUTHBEARER and has_id):
+        reason = (
+            f"required for {mechanism}. Copy the login module entry from your JAAS file (the one named in "
+            "KAFKA_OPTS) into this property"
+        )
+        raise properties.error(_JAAS, reason)
+    options = _jaas_options(properties, mechanism, _MODULES[mechanism])
+    if mechanism is Mechanism.OAUTHBEARER:
+        if (properties.text(_HANDLER) or "").endswith(f".{_AWS_HANDLER}"):
+            return _parse_aws_login(properties, _HANDLER, options)
+        return _parse_oauth_login(properties, options)
+    if mechanism is Mechanism.GSSAPI:
+        return _parse_kerberos_login(properties, options)
+    if options.get("tokenauth", "").lower() == "true":
+        raise properties.error(_JAAS, "delegation tokens (tokenauth) are not supported")
+    return PasswordLogin(
+        mechanism,
+        username=_required_option(properties, options, "username"),
+        password=Secret(_required_option(properties, options, "password")),
+    )
+
+
+def _parse_mechanism(properties: PropertyValues) -> Mechanism:
+    """Return the value of `sasl.mechanism`. Raises ConfigError if it is missing or unsupported."""
+    name = properties.text(_MECHANISM)
+    if name is None:
+        raise properties.error(
+            _MECHANISM,
+            f"not set (Java clients default to GSSAPI); set it to one of {', '.join(Mechanism)}",
+        )
+    return properties.one_of(_MECHANISM, Mechanism, Mechanism.PLAIN)
+
+
+def _jaas_options(properties: PropertyValues, mechanism: str, expected_module: str) -> Mapping[str, str]:
+    """Return the options in `sasl.jaas.config`, or an empty mapping if the property is not set.
+
+    Raises ConfigError if the value is malformed or names a login module other than the expected one.
+    """
+    text = properties.text(_JAAS)
+    if text is None:
+        return {}
+    try:
+        module: LoginModule = parse_jaas(text)
+    except ConfigError as error:
+        raise properties.error(_JAAS, str(error)) from None
+    if module.short_name != expected_module:
+        reason = f"{module.short_name} cannot be used with sasl.mechanism {mechanism}, which requires {expected_module}"
+        raise properties.error(_JAAS, reason)
+    return module.options
+
+
+def _required_option(properties: PropertyValues, options: Mapping[str, str], option: str) -> str:
+    """Return the value of a JAAS option. Raises ConfigError if it is missing or empty."""
+    value = options.get(option)
+    if not value:
+        raise properties.error(_JAAS, f"the option {option} is missing")
+    return value
+
+
+def _parse_kerberos_login(properties: PropertyValues, options: Mapping[str, str]) -> KerberosLogin:
+    """Build the Kerberos settings. Raises ConfigError if gssapi is not installed or a required setting is missing."""
+    if find_spec("gssapi") is None:
+        reason = (
+            "GSSAPI requires a Kerberos library and an optional dependency; install 'kafka-ktui[kerberos]'"
+        )
+        raise properties.error(_MECHANISM, reason)
+    service = properties.text(_SERVICE) or options.get("serviceName")
+    if not service:
+        raise properties.error(_SERVICE, "required for GSSAPI; the value is usually kafka")
+    return KerberosLogin(
+        service,
+        keytab=_required_option(properties, options, "keyTab")
+        if options.get("useKeyTab") == "true"
+        else None,
+        principal=options.get("principal"),
+        ticket_cache=options.get("ticketCache"),
+    )
+
+
+def _parse_aws_login(properties: PropertyValues, key: str, options: Mapping[str, str]) -> AwsLogin:
+    """Build the AWS IAM settings from the JAAS options that AWS's Java library uses.
+
+    Raises ConfigError if the signer is not installed or an option is unsupported.
+    """
+    if find_spec(_AWS_PACKAGE) is None:
+        raise properties.error(
+            key, "AWS IAM authentication requires an optional dependency; install 'kafka-ktui[msk-iam]'"
+        )
+    if "awsRoleExternalId" in options or "awsRoleAccessKeyId" in options:
+        raise properties.error(
+            _JAAS,
+            "awsRoleExternalId and awsRoleAccessKeyId are not supported; use an AWS profile instead",
+        )
+    return AwsLogin(
+        options.get("awsProfileName"), options.get("awsRoleArn"), options.get("awsRoleSessionName")
+    )
+
+
+def _parse_oauth_login(properties: PropertyValues, options: Mapping[str, str]) -> OAuthLogin:
+    """Build the OAUTHBEARER settings. Raises ConfigError if the token endpoint or the credentials are missing
+    or invalid.
+    """
+    url = properties.text(_TOKEN_URL)
+    if url is None:
+        _reject_unsupported_oauth(properties, options)
+        raise properties.error(
+            _TOKEN_URL, "required for OAUTHBEARER; set it to the URL of the token endpoint"
+        )
+    scheme = urllib.parse.urlsplit(url).scheme
+    if scheme not in ("https", "http", "file"):
+        raise properties.error(_TOKEN_URL, "must be an https, http or file URL")
+    client_id = properties.text(_CLIENT_ID) or options.get("clientId", "")
+    secret = properties.text(_CLIENT_SECRET) or options.get("clientSecret", "")
+    assertion = properties.text(_ASSERTION)
+    if scheme != "file" and not assertion and not (client_id and secret):
+        _reject_unsupported_oauth(properties, options)
+        raise properties.error(_JAAS, "the options clientId and clientSecret are missing")
+    extensions = [
+        (name.removeprefix(_EXTENSION_PREFIX), value)
+        for name, value in options.items()
+        if name.startswith(_EXTENSION_PREFIX)
+    ]
+    trust = {name: PropertyEntry(value, 0) for name, value in options.items() if name.startswith("ssl.")}
+    return OAuthLogin(
+        token_url=url,
+        client_id=client_id,
+        client_secret=Secret(secret),
+        scope=properties.text("sasl.oauthbearer.scope") or options.get("scope"),
+        extensions=tuple(extensions),
+        encodes_header=properties.flag("sasl.oauthbearer.header.urlencode"),
+        assertion=assertion,
+        is_assertion_all=_simple_class_name(properties.text(_RETRIEVER)) == _JWT_BEARER_RETRIEVER,
+        tls=parse_tls_settings(PropertyValues(trust, properties.where(_JAAS))) if trust else None,
+    )
+
+
+def _reject_unsupported_oauth(properties: PropertyValues, options: Mapping[str, str]) -> None:
+    """Raise ConfigError if the properties use an unsupported way to get tokens.
+
+    This is called when a required setting is missing, so that the error names what is used in its place.
+    """
+    for key, known in ((_HANDLER, (_DEFAULT_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
+        name = _simple_class_name(properties.text(key))
+        if name and name not in known:
+            raise properties.error(key, f"{name} is not supported; use {known[-1]} or remove the property")
+    if properties.text(_SIGNING_KEY) and not properties.text(_ASSERTION):
+        raise properties.error(
+            _SIGNING_KEY, f"ktui cannot sign assertions; provide a signed assertion with {_ASSERTION}"
+        )
+    if any(name.startswith("unsecuredLogin") for name in options):
+        raise properties.error(_JAAS, "unsecured tokens (unsecuredLogin…) are not supported")
+
+
+def _simple_class_name(name: str | None) -> str:
+    """Return a Java class name without its package."""
+    return (name or "").rpartition(".")[2]
 
 
 def read_security(path: str | Path) -> Security:

@@ -12,7 +12,7 @@ from enum import Enum, auto
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.authentication.certificate_times import parse_validity
+from ktui.adapters.authentication.certificate_validity import parse_validity
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_bytes
 

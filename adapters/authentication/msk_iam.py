@@ -44,7 +44,9 @@ def generate_msk_token(login: AwsLogin, host: str) -> FetchedToken:
 
 
 def aws_region(host: str) -> str:
-    """Return the AWS region from an MSK host name, or else from the environment. Raises TokenError if neither has one."""
+    """Return the AWS region from an MSK host name, or else from the environment. Raises TokenError if neither has
+    one.
+    """
     match = _REGION.search(host)
     region = match[1] if match else next(filter(None, map(os.environ.get, _REGION_VARIABLES)), None)
     if region is None:

@@ -8,7 +8,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

@@ -25,8 +25,8 @@ from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.routes.route import Tunnel
-from ktui.adapters.routes.web import NoRedirects, create_opener
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
 _TIMEOUT_S: Final = 10.0
 _MAX_RESPONSE_BYTES: Final = 1 << 20

@@ -13,7 +13,7 @@ from ktui.adapters.authentication.oauth import FetchedToken, TokenError, redacte
 from ktui.adapters.authentication.security import AwsLogin, OAuthLogin, Security, TlsSettings
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
 
 _CACHED_FRACTION: Final = 0.8

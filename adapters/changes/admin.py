@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Protocol
 
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation

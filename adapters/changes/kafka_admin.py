@@ -9,10 +9,10 @@ from typing import Final
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.extras import best_effort, unknown_to_none
 from ktui.adapters.changes.groups.coordinators import find_group
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION
-from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.codec import ApiKey

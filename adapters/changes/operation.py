@@ -19,10 +19,10 @@ from ktui.adapters.changes.change import (
     PermissionRequirement,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
-from ktui.adapters.changes.extras import UNKNOWN, best_effort
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage, PlanDraft
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -34,7 +34,7 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     UnknownOutcomeError,
 )
-from ktui.adapters.typed.fields import AnyField, Values
+from ktui.adapters.parsing.fields import AnyField, Values
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

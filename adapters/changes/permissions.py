@@ -8,8 +8,8 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import PermissionRequirement, ResourcePermission, SubjectKind
-from ktui.adapters.changes.extras import best_effort, unknown_to_none
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 

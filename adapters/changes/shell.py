@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Sequence
 
-from ktui.adapters.changes.spec import CreateTopic, format_assignment
+from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
 from ktui.adapters.client.connections.config import ConnectionConfig
 
 

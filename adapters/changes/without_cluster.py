@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any, cast
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo
-from ktui.adapters.changes.operator import ChangeExecutor
+from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConfigError

@@ -21,7 +21,7 @@ from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.client.requests.offsets.pieces import chunk_partitions
+from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
 from ktui.adapters.client.retries import (
     BRIEF_RETRY,
     CONTROLLER_MOVED,
@@ -180,7 +180,8 @@ class KafkaClient:
     async def max_timestamps(
         self, partitions: Iterable[TopicPartition], leaders: LeaderMap | None = None
     ) -> dict[TopicPartition, int | AdapterError | None]:
-        """Return the largest record timestamp of each partition, in ms. The error is NotSupportedError before Kafka 3.0.
+        """Return the largest record timestamp of each partition, in ms. The error is NotSupportedError before
+        Kafka 3.0.
 
         None means that no record on the leader's disk has a timestamp. Tiered storage may still hold records.
         """

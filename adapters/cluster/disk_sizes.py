@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from ktui.adapters.cluster.disks.copies import ReassignmentProgressTracker
 from ktui.adapters.cluster.disks.growth import DiskGrowth
+from ktui.adapters.cluster.disks.reassignment_progress import ReassignmentProgressTracker
 from ktui.adapters.cluster.events import LogDirsObserved
 from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap, changed_topics
-from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.aliases import method_aliases
 
 

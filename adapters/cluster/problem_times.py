@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass, unhealthy_partitions
-from ktui.adapters.cluster.reducer_memory import UnhealthyPartition
+from ktui.adapters.cluster.reducer_checkpoint import UnhealthyPartition
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings, changed_topics
-from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.adapters.common.ui_priority import ScreenPriority
 
 KnownProblems = dict[int, tuple[PartitionClass, float | None]]
 """The class of each unhealthy partition and the time when it was first seen, by partition index."""

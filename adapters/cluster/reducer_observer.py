@@ -16,8 +16,8 @@ from ktui.adapters.cluster.events import (
     Stamp,
 )
 from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode
+from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
-from ktui.adapters.cluster.topics_of_source import TopicDiff
 
 TopicChangesBySource: TypeAlias = Mapping[SourceName, tuple[TopicMap, Sequence[TopicDiff]]]
 """For each source, all topics before an event, and the topics that the event changed."""

@@ -8,8 +8,8 @@ from typing import Final
 
 from ktui.adapters.cluster.events import SourceName, SourceState
 from ktui.adapters.cluster.model import NO_BROKER, Broker, Mode, ReadFailure
-from ktui.adapters.cluster.topics_of_source import SourceTopics
-from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.adapters.cluster.source_topics import SourceTopics
+from ktui.adapters.common.ui_priority import ScreenPriority
 
 SOURCE_PRIORITY: Final = (SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL)
 

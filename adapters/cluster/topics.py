@@ -82,7 +82,9 @@ class Topic:
 
     @property
     def health(self) -> PartitionHealth:
-        """Return the partition health counts, computing them on first use. `precompute_health` is faster for many topics."""
+        """Return the partition health counts, computing them on first use. `precompute_health` is faster for many
+        topics.
+        """
         health = self._health
         if health is None:
             # A topic being deleted loses its leaders on purpose. Kafka's own metrics exclude it too.

@@ -16,8 +16,8 @@ from ktui.adapters.common.exact_json import (
     parse_json_last_wins,
 )
 from ktui.adapters.common.topic_patterns import matches
-from ktui.adapters.typed.json_field_text import parse_field_path
-from ktui.adapters.typed.json_fields import PathStep, RecursiveStep, WildcardStep
+from ktui.adapters.parsing.json_field_syntax import parse_field_path
+from ktui.adapters.parsing.json_fields import PathStep, RecursiveStep, WildcardStep
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from datetime import timedelta
 from typing import Protocol
 
-from ktui.adapters.changes.dead_letters.choice import OutgoingRecord
 from ktui.adapters.changes.dead_letters.delivery import deliver
+from ktui.adapters.changes.dead_letters.selection import OutgoingRecord
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
@@ -21,8 +21,7 @@ from ktui.adapters.client.producer import TRANSACTION_TIMEOUT, Producer
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests import produce as requests
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
-from ktui.adapters.client.requests.produce import add_partitions, end_transaction
-from ktui.adapters.client.requests.produce import is_authorized_for as may_use
+from ktui.adapters.client.requests.produce import add_partitions, end_transaction, is_authorized_for
 from ktui.adapters.client.types import CoordinatorType, TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER, Partition
 from ktui.adapters.common.addresses import Address
@@ -34,7 +33,7 @@ from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
 __all__ = [
     "BATCH_BYTES", "TRANSACTION_TIMEOUT", "AdminLinks", "BatchWriter", "Open", "ProducerId", "RecordWriter",
-    "add_partitions", "batch_bytes", "coordinator_of", "end_transaction", "may_use", "new_producer", "produce",
+    "add_partitions", "batch_bytes", "coordinator_of", "end_transaction", "is_authorized_for", "new_producer", "produce",
     "refusal_of",
 ]  # fmt: skip
 

@@ -19,12 +19,12 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.causes.unread_records import NextRecordResult, read_next, read_next_since
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.unread import FirstRecords, read_first_records
-from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
-from ktui.adapters.records.reading.around import NearbyRecords
+from ktui.adapters.rates.sampling.offsets_channel import OffsetsLinks
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
 from ktui.adapters.records.reading.lookup import TopicLookup
-from ktui.adapters.records.reading.reaching import adjust_starts_for_gaps
+from ktui.adapters.records.reading.nearby import NearbyRecords
 from ktui.adapters.records.reading.record_stream import RecordStream
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import Isolation
 

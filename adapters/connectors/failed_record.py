@@ -16,7 +16,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import PartitionOffset
-from ktui.adapters.groups.one_look import GroupReader
+from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.records.reading.record_stream import RecordStream
 
 _TOPIC: Final = r"'?(?P<topic>[\w.-]+)'?"

@@ -11,7 +11,7 @@ from typing import Any, Final
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 from ktui.adapters.connectors.secrets import mask_credentials
-from ktui.adapters.routes.masked import redact_url_credentials
+from ktui.adapters.tunnels.redaction import redact_url_credentials
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

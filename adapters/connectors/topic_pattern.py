@@ -6,7 +6,7 @@ import re
 from functools import lru_cache
 from typing import Final
 
-from ktui.adapters.typed.expressions import RegexTimeoutError, safe_search
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError, safe_search
 from ktui.aliases import method_aliases
 
 _FLAGS: Final = re.compile(r"\A(?:\(\?[a-z]+\))?")

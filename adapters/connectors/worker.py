@@ -11,9 +11,9 @@ import json
 import re
 import time
 import urllib.error
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
-from typing import Any, Final, TypeVar
+from typing import Any, Final, NamedTuple, TypeVar
 from urllib.parse import quote
 
 from ktui.adapters.authentication.security import TlsSettings
@@ -22,28 +22,29 @@ from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import ConnectionLostError, NoResponseError, ProtocolError, RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
-from ktui.adapters.connectors.answers import (
-    NO_SUCH_CLASS,
-    REBALANCING,
-    missing_plugin_connector,
-    parse_connector,
-    worker_http_error,
-)
 from ktui.adapters.connectors.configuration import (
     ConfigSecrets,
     ConnectorConfig,
     SettingValidation,
     parse_validation_response,
 )
-from ktui.adapters.connectors.listing import ConnectorListParser
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.offsets import SourceOffset, offsets_from_json
+from ktui.adapters.connectors.responses import (
+    NO_SUCH_CLASS,
+    REBALANCING,
+    missing_plugin_connector,
+    parse_connector,
+    worker_http_error,
+)
 from ktui.adapters.connectors.secrets import mask_config, mask_secrets
-from ktui.adapters.routes.route import Tunnel
-from ktui.adapters.routes.web import NoRedirects
-from ktui.adapters.routes.web_server import JsonHttpClient, describe_http_error
+from ktui.adapters.tunnels.json_client import JsonHttpClient, describe_http_error
+from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.tunnels.web import NoRedirects
 from ktui.aliases import method_aliases
 
+PasswordLookup = Callable[[str], frozenset[str] | None]
+"""A function that returns the config names a connector class declares as passwords, or None if that is unavailable."""
 NOT_FOUND: Final = 404
 _CLASS: Final = "connector.class"
 _LIST_PATH: Final = "/connectors?expand=status&expand=info"
@@ -66,6 +67,44 @@ _MIN_VERSIONS: Final = {
 _REBALANCE_TIMEOUT_S: Final = 2.0
 _RETRY_INTERVAL_S: Final = 0.1
 T = TypeVar("T")
+
+
+class _CacheEntry(NamedTuple):
+    """A parsed connector and the JSON that it was parsed from."""
+
+    told: Mapping[str, Any]
+    connector: Connector
+    is_final: bool
+    """Whether parsing the same JSON again would give the same result."""
+
+
+class ConnectorListParser:
+    """A caching parser for one worker's connector list. Only one thread may use it at a time."""
+
+    def __init__(self, passwords: PasswordLookup, connect: str) -> None:
+        self._passwords = passwords
+        self._connect = connect
+        self._entries: dict[str, _CacheEntry] = {}
+
+    def read(self, told: Iterable[Mapping[str, Any]]) -> tuple[Connector, ...]:
+        """Parse a listing into connectors, reusing unchanged ones.
+
+        Raises LookupError, TypeError or a similar error if the listing is malformed.
+        """
+        self._entries = {item["status"]["name"]: self._parse_entry(item) for item in told}
+        return tuple(entry.connector for entry in self._entries.values())
+
+    def _parse_entry(self, item: Mapping[str, Any]) -> _CacheEntry:
+        """Return the cached entry for a connector if its JSON is unchanged, and parse it otherwise."""
+        info, status = item["info"], item["status"]
+        cached = self._entries.get(status["name"])
+        if cached is not None and cached.is_final and cached.told == item:
+            return cached
+        # The list does not show configs, so the declared passwords only matter if a trace may repeat them.
+        has_trace = any(part.get("trace") for part in (status["connector"], *status["tasks"]))
+        declared = self._passwords(str(info["config"].get("connector.class"))) if has_trace else None
+        connector = parse_connector(info, status, declared, self._connect)
+        return _CacheEntry(item, connector, declared is not None or not has_trace)
 
 
 @method_aliases(check="validate", declared="declared_passwords", kinds="plugin_classes")

@@ -1,6 +1,6 @@
 """Consumer groups: members, committed offsets, lag and its trend.
 
-Start with `model.py`. `watcher.py` polls continuously, `oneshot.py` reads once for a command, and both feed
+Start with `model.py`. `poller.py` polls continuously, `oneshot.py` reads once for a command, and both feed
 `store.py`, which builds the `GroupsSnapshot`.
 
 Visible data is requested immediately: group names from brokers, members and offsets from coordinators, and end

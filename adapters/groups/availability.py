@@ -9,8 +9,8 @@ from typing import Final
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
 from ktui.adapters.groups.model import GroupListing
-from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
 
 OFFLINE_FAILURE_KEY: Final = ("some groups", OFFSETS)
 """The `what` and `where` of the read failure that reports offline partitions."""

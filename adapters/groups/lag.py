@@ -19,7 +19,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, StepTimer, step_chunks
-from ktui.adapters.groups.judgement import adjust_status, usual_pause_s
+from ktui.adapters.groups.health import adjust_status, usual_pause_s
 from ktui.adapters.groups.model import (
     CLOCK_SKEW_S,
     NO_THROUGHPUT,

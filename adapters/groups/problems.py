@@ -16,11 +16,11 @@ from ktui.adapters.cluster.health import classify_by_numbers
 from ktui.adapters.cluster.model import Broker, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, DOWN_BROKER_KINDS
-from ktui.adapters.cluster.problems.lacking import UNWRITABLE_CLASSES
+from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.availability import Availability
-from ktui.adapters.groups.judgement import (
+from ktui.adapters.groups.health import (
     ABANDONED_S,
     FAR_BEHIND_S,
     INACTIVE_S,
@@ -36,9 +36,9 @@ from ktui.adapters.groups.judgement import (
     progressing_partitions,
     unread_s,
 )
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
 from ktui.adapters.groups.model import REBALANCING_STATES, GroupDetail, GroupPartition, LagStatus
-from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,

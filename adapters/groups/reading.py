@@ -11,8 +11,8 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListing, GroupType, Member
-from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.requests.describe_groups import describe_groups
 from ktui.adapters.groups.requests.group_offsets import (
     CommittedOffsets,

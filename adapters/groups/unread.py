@@ -12,8 +12,8 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.batches.plain_records import read_plain_records
-from ktui.adapters.client.batches.walk import HEADER_BYTES, RecordBatch
+from ktui.adapters.client.batches.python_reader import read_plain_records
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.protocol.compression import decompress
 from ktui.adapters.client.protocol.error_codes import ThrottledError

@@ -18,22 +18,22 @@ from ktui.adapters.common.errors import ConnectStep, WrongClusterError, ZooKeepe
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.broker_lookup import create_broker_lookup
-from ktui.adapters.live.broker_source import PollSource
-from ktui.adapters.live.snapshot_maker import SnapshotPublisher
+from ktui.adapters.live.poll_source import PollSource
+from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
 from ktui.adapters.live.supervision import supervise, supervise_watch
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
-from ktui.adapters.routes import login_turns
+from ktui.adapters.tunnels import login_gate
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.change import Change
-    from ktui.adapters.changes.operator import ChangeExecutor
+    from ktui.adapters.changes.executor import ChangeExecutor
     from ktui.adapters.connectors.model import Connector
+    from ktui.adapters.connectors.poller import ConnectorPollerGroup
     from ktui.adapters.connectors.state_times import InstanceId
-    from ktui.adapters.connectors.watch import ConnectorPollerGroup
-    from ktui.adapters.groups.watcher import GroupPoller
-    from ktui.adapters.live.picture import StatePublisher
+    from ktui.adapters.groups.poller import GroupPoller
+    from ktui.adapters.live.state_publisher import StatePublisher
     from ktui.adapters.metadata_log.source import MetadataLogSource
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
@@ -72,8 +72,8 @@ class LiveCluster(Generic[Maker]):
     @cached_property
     def operator(self) -> ChangeExecutor:
         """Return the executor through which all changes to this cluster are made."""
+        from ktui.adapters.changes.executor import ChangeExecutor
         from ktui.adapters.changes.kafka_admin import BrokerAdmin
-        from ktui.adapters.changes.operator import ChangeExecutor
 
         admin = BrokerAdmin(
             self.pool,
@@ -115,8 +115,8 @@ class LiveCluster(Generic[Maker]):
     @cached_property
     def groups(self) -> GroupPoller:
         """Return the group watcher, which polls consumer groups while they are being viewed."""
-        from ktui.adapters.groups.past.habits import CommitPatternReader
-        from ktui.adapters.groups.watcher import GroupPoller
+        from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
+        from ktui.adapters.groups.poller import GroupPoller
 
         snapshot = self.pictures.snapshot
         return GroupPoller(
@@ -130,7 +130,7 @@ class LiveCluster(Generic[Maker]):
             return None
         from ktui.adapters.connectors.clusters import create_workers
         from ktui.adapters.connectors.members import ConnectMembers
-        from ktui.adapters.connectors.watch import ConnectorPollerGroup
+        from ktui.adapters.connectors.poller import ConnectorPollerGroup
 
         members = ConnectMembers(self.pool, self.pictures.snapshot)
         return ConnectorPollerGroup(
@@ -217,7 +217,7 @@ class LiveCluster(Generic[Maker]):
         # Only this cluster's addresses: a process may serve many clusters, whose rejected credentials stay on hold.
         urls = filter(None, (self.target.schema_registry, *self.target.metrics_urls.values()))
         addresses = parse_web_addresses(urls, "must be an http or https URL")
-        login_turns.retry_logins_now((*self.target.connect, *addresses))
+        login_gate.retry_logins_now((*self.target.connect, *addresses))
         for pool in {self.pool, self.controllers}:
             pool.retry_now()
 
@@ -316,7 +316,7 @@ def make_cluster(
 
 
 def _create_state_publisher() -> StatePublisher:
-    from ktui.adapters.live.picture import StatePublisher
+    from ktui.adapters.live.state_publisher import StatePublisher
 
     return StatePublisher()
 

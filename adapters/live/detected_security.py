@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.requests.sasl_handshake import enabled_mechanisms
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, NotSupportedError
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 _STAGGER_S: Final = 0.25

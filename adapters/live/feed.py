@@ -17,10 +17,10 @@ from typing import TypeVar
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.common.yield_to_screen import ScreenPriority, create_yielding_loop
-from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.common.ui_priority import ScreenPriority, create_yielding_loop
+from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.connect import LiveCluster, make_cluster
-from ktui.adapters.live.picture import ClusterState, StateCallback, StatePublisher
+from ktui.adapters.live.state_publisher import ClusterState, StateCallback, StatePublisher
 from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)

@@ -21,9 +21,9 @@ from ktui.adapters.cluster.events import (
     VersionsInferred,
 )
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.reducer_memory import ReducerCheckpoint
+from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
 from ktui.adapters.cluster.source_states import SOURCE_PRIORITY
-from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 from ktui.adapters.timeline.feed import TimelineFeed
 from ktui.adapters.timeline.timeline import Timeline

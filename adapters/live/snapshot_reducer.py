@@ -47,11 +47,11 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.problem_times import PartitionProblemTracker
 from ktui.adapters.cluster.reducer_observer import ReducerObserver
-from ktui.adapters.cluster.served import ServedTopics
+from ktui.adapters.cluster.served_topics import ServedTopics
 from ktui.adapters.cluster.source_states import SourceStateStore
+from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.cluster.topics_of_source import TopicDiff
-from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.adapters.common.ui_priority import ScreenPriority
 
 CONTROLLER_SOURCE_PRIORITY: Final = ("quorum", "zookeeper", "metadata")
 ZOOKEEPER_CONTROLLER_SOURCE_PRIORITY: Final = ("zookeeper", "metadata", "quorum")

@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.polling.configured import fetch_configured_controllers, parse_voters
+from ktui.adapters.polling.configured_controllers import fetch_configured_controllers, parse_voters
 from ktui.adapters.polling.poller import PollState
 from ktui.aliases import method_aliases
 

@@ -20,7 +20,7 @@ from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, S
 from ktui.adapters.cluster.model import Controller
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.common.garbage import (
+from ktui.adapters.common.gc_tuning import (
     CONSOLE_MIN_OBJECTS_TO_FREEZE,
     MIN_OBJECTS_TO_FREEZE,
     freeze_allocations,
@@ -35,7 +35,7 @@ from ktui.adapters.metadata_log.decoding.batches import (
     read_batch_at,
 )
 from ktui.adapters.metadata_log.image import MetadataImage
-from ktui.adapters.metadata_log.leading import QuorumLeaderClient
+from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
 from ktui.aliases import method_aliases

@@ -15,10 +15,10 @@ from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, 
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError, RequestError
-from ktui.adapters.common.garbage import freeze_loaded_objects
+from ktui.adapters.common.gc_tuning import freeze_loaded_objects
 from ktui.adapters.metadata_log.controllers import ControllerDirectory
 from ktui.adapters.metadata_log.follower import LogFollower
-from ktui.adapters.metadata_log.leading import QuorumLeaderClient
+from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
 from ktui.adapters.metadata_log.state import MetadataState
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState

@@ -11,14 +11,14 @@ from typing import Final
 
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.groups.ends import LeaderRanges, merge_ranges
+from ktui.adapters.groups.log_offsets import LeaderRanges, merge_ranges
 from ktui.adapters.groups.model import GroupListing
-from ktui.adapters.groups.view import GroupInterest, GroupsSnapshot
-from ktui.adapters.groups.watcher import GROUPS_INTERVAL_S
+from ktui.adapters.groups.poller import GROUPS_INTERVAL_S
+from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 from ktui.adapters.live.connect import LiveCluster
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.metrics.groups import write_groups
-from ktui.adapters.metrics.ranges import STALE_GRACE_S, OffsetRangePoller
+from ktui.adapters.metrics.offset_poller import STALE_GRACE_S, OffsetRangePoller
 from ktui.adapters.metrics.text import (
     CompressedPage,
     MetricFamily,

@@ -11,7 +11,7 @@ from typing import Final
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import REBALANCING_STATES, GroupDetail, GroupPartition, GroupType, Member
-from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
 
 MEMBERS: Final = MetricFamily("kafka_consumergroup_members", "Number of members in the consumer group.")

@@ -15,7 +15,7 @@ from urllib.parse import quote, unquote
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.metrics.packed import CompressedPiece, compress_piece, join_as_gzip
+from ktui.adapters.metrics.gzip_pieces import CompressedPiece, compress_piece, join_as_gzip
 from ktui.adapters.metrics.text import CONTENT_TYPE, CompressedPage, response_pieces
 
 log = logging.getLogger(__name__)

@@ -8,7 +8,7 @@ from functools import cache
 from itertools import chain, compress, repeat
 from typing import Final, NamedTuple
 
-from ktui.adapters.metrics.packed import CompressedPiece, compress_piece
+from ktui.adapters.metrics.gzip_pieces import CompressedPiece, compress_piece
 from ktui.frozen import frozen
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"

@@ -9,7 +9,7 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.groups.ends import LeaderRanges
+from ktui.adapters.groups.log_offsets import LeaderRanges
 from ktui.adapters.metrics.text import MetricFamily, PageWriter, SampleSubject, format_labels
 
 BROKERS: Final = MetricFamily("kafka_brokers", "Number of brokers that are up.")

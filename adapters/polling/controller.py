@@ -30,7 +30,7 @@ from ktui.adapters.common.errors import (
     NotSupportedError,
     RequestError,
 )
-from ktui.adapters.polling.configured import fetch_configured_controllers
+from ktui.adapters.polling.configured_controllers import fetch_configured_controllers
 from ktui.adapters.polling.mismatches import RECHECK_PERIOD_S
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 

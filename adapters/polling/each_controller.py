@@ -28,7 +28,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     TunnelConnectError,
 )
-from ktui.adapters.polling.configured import fetch_configured_controllers
+from ktui.adapters.polling.configured_controllers import fetch_configured_controllers
 from ktui.adapters.polling.poller import Poller, PollState
 
 PERIOD_S: Final = 1.0

@@ -31,7 +31,8 @@ async def fetch_last_writes(
 
 
 def _batch_topics(topics: Iterable[Topic]) -> Iterator[Sequence[Topic]]:
-    """Yield batches of topics with at most `MAX_BATCH_PARTITIONS` partitions each, skipping topics that are larger than that.
+    """Yield batches of topics with at most `MAX_BATCH_PARTITIONS` partitions each, skipping topics that are
+    larger than that.
 
     Small topics come first, so that a large one does not crowd them out.
     """

@@ -9,7 +9,7 @@ from math import nan
 from typing import Final, NamedTuple
 
 from ktui.adapters.rates.frames import SLOTS_PER_STEP, RateFrame
-from ktui.adapters.rates.view import RatesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 
 RECENT_S: Final = 30
 MAX_UNKNOWN_S: Final = 10

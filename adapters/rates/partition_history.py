@@ -9,7 +9,7 @@ from math import inf, nan
 from typing import Final
 
 from ktui.adapters.rates.frames import RateFrame
-from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.aliases import method_aliases
 
 MAX_HISTORY_PARTITIONS: Final = 5_000

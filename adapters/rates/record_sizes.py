@@ -12,9 +12,9 @@ from collections.abc import Iterable, Mapping
 from statistics import median
 from typing import Final
 
-from ktui.adapters.rates.book import TopicValues
 from ktui.adapters.rates.frames import Steps
-from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.topic_values import TopicValues
+from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.aliases import method_aliases
 
 SAMPLES: Final = 5

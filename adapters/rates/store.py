@@ -9,16 +9,16 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.rates.activity import ActivityTracker
-from ktui.adapters.rates.book import TopicValues
 from ktui.adapters.rates.exact import ExactRates
 from ktui.adapters.rates.frames import TIERS, HistoryTier, Steps, tier_limits
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.partition_history import PartitionHistory
 from ktui.adapters.rates.record_sizes import RecordSizes
-from ktui.adapters.rates.slots import NO_VALUE, KeyedSeries
+from ktui.adapters.rates.series import NO_VALUE, KeyedSeries
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.rates.topic_values import TopicValues
 from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES, RateTotals, TickSums
-from ktui.adapters.rates.track import TopicRateTracker
-from ktui.adapters.rates.view import RatesSnapshot
+from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

@@ -8,9 +8,9 @@ from typing import Final
 
 from ktui.adapters.rates.keys import CLUSTER, ClusterKey
 from ktui.adapters.rates.record_sizes import RecordSizes
-from ktui.adapters.rates.shown import SmoothedRate
-from ktui.adapters.rates.slots import KeyedSeries
-from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.series import KeyedSeries
+from ktui.adapters.rates.smoothing import SmoothedRate
+from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.aliases import method_aliases
 
 MAX_MISSED_SAMPLES: Final = 2

@@ -7,15 +7,15 @@ from dataclasses import field, replace
 from typing import Any
 
 from ktui.adapters.cluster.events import ClusterEvent
-from ktui.adapters.cluster.reducer_memory import ReducerCheckpoint
+from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.derived.codec import DerivedState, DerivedStateWriter
 from ktui.adapters.recordings.event_codec import decode_event, encode_event
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
 from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
-from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.adapters.recordings.rates_codec import apply_rates_delta, decode_rates, encode_rates
 from ktui.adapters.recordings.rates_state import RatesState
-from ktui.adapters.recordings.shown.views import DerivedState, DerivedStateWriter
 from ktui.frozen import frozen
 
 

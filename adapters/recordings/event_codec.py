@@ -22,8 +22,8 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
 from ktui.adapters.recordings.payload import Blobs
-from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.adapters.recordings.stored_names import EVENT_CLASSES, STORED_NAMES
 from ktui.adapters.recordings.tables import (
     PortableTables,

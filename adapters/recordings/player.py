@@ -15,7 +15,8 @@ from ktui.adapters.cluster.events import Gap, SourceName, Stamp
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.live.reducer import TimelineReducer
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.derived.codec import DerivedState
 from ktui.adapters.recordings.documents import (
     CatchUpStep,
     ChapterState,
@@ -28,10 +29,9 @@ from ktui.adapters.recordings.documents import (
     Step,
 )
 from ktui.adapters.recordings.rates_state import RatesState
-from ktui.adapters.recordings.shown.views import DerivedState
 from ktui.adapters.recordings.skimming.skimmer import SKIPPED
 from ktui.adapters.recordings.tape import Tape
-from ktui.adapters.timeline.story import TimelineSnapshot
+from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.adapters.timeline.timeline import Timeline
 from ktui.aliases import method_aliases
 

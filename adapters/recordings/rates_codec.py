@@ -12,10 +12,10 @@ from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.frames import TIERS, RateFrame, SlotBackfill, SlotWipe
 from ktui.adapters.rates.keys import CLUSTER, ClusterKey
 from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.slots import SeriesSnapshot
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
 from ktui.adapters.recordings.payload import Blobs, blob_appender
-from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.adapters.recordings.rates_state import RatesState, ReplayedHistory
 from ktui.adapters.recordings.tables import from_little_endian, little_endian
 

@@ -14,9 +14,9 @@ from ktui.adapters.rates.frames import TIERS, FrameHistory, RateFrame, SlotBackf
 from ktui.adapters.rates.keys import ClusterKey
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.partition_history import MAX_FRAMES
-from ktui.adapters.rates.slots import SeriesSnapshot
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.rates.store import MEMORY_BYTES
-from ktui.adapters.rates.view import RatesSnapshot
 from ktui.aliases import method_aliases
 
 K = TypeVar("K")

@@ -10,13 +10,13 @@ from typing import Final
 from ktui import __version__
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.common.errors import WrongClusterError
-from ktui.adapters.live.picture import ClusterState
 from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.rates.store import RateStore
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.recordings.derived.codec import DerivedStateWriter
 from ktui.adapters.recordings.documents import SourceHealth, StepsWriter, encode_chapter_state
 from ktui.adapters.recordings.rates_codec import encode_rates_delta
-from ktui.adapters.recordings.shown.views import DerivedStateWriter
 from ktui.adapters.recordings.skimming.skimmer import Skimmer
 from ktui.adapters.recordings.writer import RecordingStore
 from ktui.aliases import method_aliases

@@ -12,13 +12,13 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from ktui.adapters.common.errors import AdapterError, NoResponseError
-from ktui.adapters.common.yield_to_screen import ScreenPriority
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
-from ktui.adapters.live.picture import ClusterState, StateCallback, precompute_totals
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest, GroupsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState, StateCallback, precompute_totals
+from ktui.adapters.recordings.derived.group_selection import recorded_topic_consumers
+from ktui.adapters.recordings.playback_status import PlaybackStatus
 from ktui.adapters.recordings.player import Player
-from ktui.adapters.recordings.playing import PlaybackStatus
-from ktui.adapters.recordings.shown.in_sight import recorded_topic_consumers
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:

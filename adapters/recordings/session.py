@@ -14,11 +14,11 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError, WrongClusterError
-from ktui.adapters.groups.view import EMPTY_GROUPS, NO_INTEREST
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST
 from ktui.adapters.live.connect import LiveCluster, make_cluster
+from ktui.adapters.recordings.derived.group_selection import select_groups
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.recorder import FRAME_INTERVAL_S, Recorder, RecorderProgress
-from ktui.adapters.recordings.shown.in_sight import select_groups
 from ktui.adapters.recordings.writer import RecordingStore
 
 PINNED_PARTITIONS: Final = 500

@@ -14,8 +14,8 @@ from concurrent.futures import Future
 from typing import Protocol
 
 from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_view import TailSnapshot
 
 OnView = Callable[[TailSnapshot], None]
 

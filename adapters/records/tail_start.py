@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from typing import Final
 
-from ktui.adapters.typed.moments import (
+from ktui.adapters.parsing.timestamps import (
     TIME_FORMAT_HINT,
     InvalidTimeError,
     format_timestamp_ms,

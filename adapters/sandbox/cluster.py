@@ -16,7 +16,7 @@ from typing import Final
 from ktui.adapters.sandbox import servers
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
-from ktui.adapters.sandbox.connect.practice import create_sample_connectors
+from ktui.adapters.sandbox.connect.sample_connectors import create_sample_connectors
 from ktui.adapters.sandbox.connect.worker_properties import RELEASE as CONNECT_RELEASE
 from ktui.adapters.sandbox.errors import NodeFailedError, SandboxError
 from ktui.adapters.sandbox.launch import Runtime
@@ -24,9 +24,11 @@ from ktui.adapters.sandbox.layout import (
     LOCK_FILE,
     check_new,
     check_spec,
+    controller_servers,
     new_state,
     ports_needed,
     remove_sandbox,
+    role_addresses,
     with_controller,
     with_workers,
 )
@@ -39,11 +41,23 @@ from ktui.adapters.sandbox.nodes.processes import ProcessState
 from ktui.adapters.sandbox.properties import check_properties
 from ktui.adapters.sandbox.releases import can_migrate, exact_version
 from ktui.adapters.sandbox.security.scram import create_scram_users
-from ktui.adapters.sandbox.security.secured_files import ensure_security_files, read_passwords
+from ktui.adapters.sandbox.security.secured_files import (
+    connection_methods,
+    ensure_security_files,
+    read_passwords,
+)
 from ktui.adapters.sandbox.servers import StartedServer
-from ktui.adapters.sandbox.spec import FaultAction, Role, SandboxMode, SandboxSpec, SandboxStatus
+from ktui.adapters.sandbox.spec import (
+    HOST,
+    FaultAction,
+    NodeState,
+    NodeStatus,
+    Role,
+    SandboxMode,
+    SandboxSpec,
+    SandboxStatus,
+)
 from ktui.adapters.sandbox.state import Node, SandboxState, load_state, save_state
-from ktui.adapters.sandbox.status import inspect_sandbox
 from ktui.adapters.sandbox.storage import (
     format_migrating_controller,
     format_storage,
@@ -55,6 +69,69 @@ from ktui.aliases import method_aliases
 Progress = Callable[[str], None]
 
 _MAX_PORT_ATTEMPTS: Final = 3
+
+
+def inspect_sandbox(data_dir: Path, mode: SandboxMode, state: SandboxState | None) -> SandboxStatus:
+    """Check every process in `state` and return the sandbox's status. `mode` is used only if `state` is None."""
+    if state is None:
+        return SandboxStatus(
+            mode=mode,
+            data_dir=data_dir,
+            nodes=(),
+            bootstrap_servers="",
+            bootstrap_controllers=None,
+            zookeeper=None,
+        )
+    nodes = tuple(_inspect_node(node) for node in state.nodes)
+    has_owner_exited = state.owner is not None and processes.process_state(state.owner) is ProcessState.GONE
+    return SandboxStatus(
+        mode=state.mode,
+        data_dir=data_dir,
+        nodes=nodes,
+        bootstrap_servers=role_addresses(state, Role.BROKER),
+        bootstrap_controllers=controller_servers(state) or None,
+        zookeeper=role_addresses(state, Role.ZOOKEEPER) or None,
+        ways=connection_methods(data_dir, state),
+        kafka_connect=_worker_url(nodes),
+        kafka_version=state.kafka_version,
+        is_orphaned=has_owner_exited and any(node.pid is not None for node in nodes),
+    )
+
+
+def _worker_url(nodes: Sequence[NodeStatus]) -> str | None:
+    """Return the URL of a Connect worker, preferably a running one, or None if there are no workers.
+
+    Any worker can serve requests for the whole Connect cluster.
+    """
+    workers = [node for node in nodes if node.role is Role.CONNECT]
+    chosen = next((node for node in workers if node.state is NodeState.RUNNING), next(iter(workers), None))
+    return None if chosen is None else f"http://{chosen.host}:{chosen.port}"
+
+
+def _inspect_node(node: Node) -> NodeStatus:
+    """Check a node's process and return the node's status."""
+    life = processes.process_state(node.process)
+    return NodeStatus(
+        name=node.name,
+        role=node.role,
+        id=node.id,
+        host=HOST,
+        port=node.port,
+        pid=node.process.pid if node.process and life is not ProcessState.GONE else None,
+        state=_node_state(node, life),
+        controller_port=node.controller_port,
+    )
+
+
+def _node_state(node: Node, life: ProcessState) -> NodeState:
+    """Map a process state to a node state. A node without a process counts as killed if it should be running."""
+    match life:
+        case ProcessState.RUNNING:
+            return NodeState.RUNNING
+        case ProcessState.SUSPENDED:
+            return NodeState.HUNG
+        case ProcessState.GONE:
+            return NodeState.KILLED if node.is_wanted else NodeState.STOPPED
 
 
 @method_aliases(fault="inject_fault")

@@ -14,9 +14,9 @@ from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment
 from ktui.adapters.sandbox.layout import log_file, node_temp_dir
 from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.nodes.log_excerpts import error_excerpt, log_size, read_log_tail
 from ktui.adapters.sandbox.nodes.processes import ProcessState
-from ktui.adapters.sandbox.nodes.quotes import error_excerpt, log_size, read_log_tail
-from ktui.adapters.sandbox.nodes.serving import (
+from ktui.adapters.sandbox.nodes.readiness import (
     brokers_known_to,
     is_listening,
     is_worker_ready,

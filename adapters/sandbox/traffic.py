@@ -14,8 +14,8 @@ from collections.abc import Callable, Coroutine, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
+from ktui.adapters.sandbox.consumers import SAMPLE_CONSUMERS, commit_partial_offsets, consume_forever
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.readers import SAMPLE_CONSUMERS, commit_partial_offsets, consume_forever
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:

@@ -12,7 +12,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import parse_commented_json
 from ktui.adapters.records.decoding.registry_client import RegistryError, RegistryNotFoundError, Schema
 from ktui.adapters.schemas.avro_fields import avro_fields
-from ktui.adapters.schemas.avro_reading import find_incompatibilities
+from ktui.adapters.schemas.avro_resolution import find_incompatibilities
 from ktui.adapters.schemas.difference import diff_fields, parse_schema_fields, version_fields
 from ktui.adapters.schemas.subjects import SchemaReference, SchemaVerdict, SchemaVersion, SubjectRegistry
 from ktui.frozen import frozen

@@ -26,9 +26,9 @@ from ktui.adapters.records.decoding.registry_client import (
     RegistryResponseLostError,
     SchemaId,
 )
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.schemas.compatibility_levels import NO_COMPATIBILITY
 from ktui.adapters.schemas.protobuf_fields import to_proto_text
-from ktui.adapters.schemas.rules import NO_COMPATIBILITY
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -185,8 +185,8 @@ def possible_topics(subject: str) -> tuple[str, ...]:
 class SubjectRegistry:
     """A blocking client for a Schema Registry's subjects, versions and compatibility levels.
 
-    Its methods raise `RegistryError` if a request fails, and `RegistryNotFoundError` if the registry does not have the requested
-    item.
+    Its methods raise `RegistryError` if a request fails, and `RegistryNotFoundError` if the registry does not
+    have the requested item.
     """
 
     def __init__(

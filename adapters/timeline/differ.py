@@ -17,13 +17,12 @@ from ktui.adapters.cluster.partitions import (
     unpack_changed_rows,
 )
 from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
+from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.cluster.topics_of_source import TopicDiff
 from ktui.adapters.timeline.changes import ABSENT, ChangeBlock, ChangeBlockBuilder, ChangeRow
 from ktui.adapters.timeline.elections import ElectionTracker
 from ktui.adapters.timeline.kinds import KIND_NUMBERS, EventKind
-from ktui.adapters.timeline.moves import ReassignmentDetector
-from ktui.adapters.timeline.steps import (
+from ktui.adapters.timeline.partition_changes import (
     NO_CAUSES,
     PartitionTransition,
     PossibleCauses,
@@ -31,6 +30,7 @@ from ktui.adapters.timeline.steps import (
     isr_transitions,
     leader_transitions,
 )
+from ktui.adapters.timeline.reassignments import ReassignmentDetector
 from ktui.aliases import method_aliases
 
 RowSink: TypeAlias = tuple[Callable[[ChangeRow], None], int, int, int]

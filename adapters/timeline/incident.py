@@ -6,9 +6,9 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 
 from ktui.adapters.timeline.entries import EntryBatch, EntryCause, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
-from ktui.adapters.timeline.steps import NO_CAUSES, PossibleCauses
-from ktui.adapters.timeline.story import EventGroup
+from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
 from ktui.aliases import method_aliases
 
 _INCIDENT_BYTES = 700

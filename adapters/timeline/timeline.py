@@ -11,22 +11,22 @@ from typing import Final
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import Broker, Controller
+from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
-from ktui.adapters.cluster.topics_of_source import TopicDiff
-from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.timeline.broker_steps import BrokerChangeDetector
+from ktui.adapters.timeline.broker_changes import BrokerChangeDetector
 from ktui.adapters.timeline.changes import ChangeBlockBuilder
-from ktui.adapters.timeline.connector_steps import ConnectorIncidentTracker
-from ktui.adapters.timeline.controller_steps import ControllerChangeDetector
+from ktui.adapters.timeline.connector_changes import ConnectorIncidentTracker
+from ktui.adapters.timeline.controller_changes import ControllerChangeDetector
 from ktui.adapters.timeline.differ import TopicDiffer
 from ktui.adapters.timeline.elections import ElectionTracker
 from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.incidents import CONTROLLER, EntryListener, IncidentTracker
+from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.adapters.timeline.incident_tracker import CONTROLLER, EntryListener, IncidentTracker
 from ktui.adapters.timeline.kinds import EventKind
-from ktui.adapters.timeline.moves import ReassignmentDetector, ReassignmentTransition
-from ktui.adapters.timeline.steps import NO_CAUSES, PossibleCauses
-from ktui.adapters.timeline.story import TimelineSnapshot
+from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
+from ktui.adapters.timeline.reassignments import ReassignmentDetector, ReassignmentTransition
 from ktui.aliases import method_aliases
 
 LIMIT_BYTES: Final = 32 * 1024 * 1024

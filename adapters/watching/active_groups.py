@@ -10,11 +10,11 @@ from typing import Any, Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.groups.availability import Availability
-from ktui.adapters.groups.judgement import ABANDONED_S
+from ktui.adapters.groups.health import ABANDONED_S
 from ktui.adapters.groups.model import LastActive
-from ktui.adapters.groups.view import GroupsSnapshot
-from ktui.adapters.live.picture import ClusterState
-from ktui.adapters.watching.memory import WatchStateStore
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.watching.state_store import WatchStateStore
 
 FILE: Final = "groups"
 UPDATE_INTERVAL_S: Final = 5.0

@@ -7,7 +7,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.watching.memory import WatchStateStore
+from ktui.adapters.watching.state_store import WatchStateStore
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

@@ -7,9 +7,9 @@ import contextlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, TypeAlias
 
-from ktui.adapters.alerts.book import AlertTracker
-from ktui.adapters.alerts.courier import AlertSender
 from ktui.adapters.alerts.receivers import Receiver
+from ktui.adapters.alerts.sender import AlertSender
+from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import ConfigError
 

@@ -6,8 +6,8 @@ from pathlib import Path
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.live.connect import LiveCluster
-from ktui.adapters.recordings.folders.places import cluster_directory
-from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.directories.locations import cluster_directory
+from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
 from ktui.adapters.recordings.recorder import RecorderProgress
 from ktui.adapters.recordings.session import record_into
 

@@ -14,7 +14,7 @@ from ktui.adapters.cluster.events import AclsChanged, ClusterEvent
 from ktui.adapters.zookeeper.branch import Branch, ListChildren
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
 from ktui.adapters.zookeeper.decode import UnreadableNodeError, parse_json_object
-from ktui.adapters.zookeeper.fault_report import zookeeper_stamp
+from ktui.adapters.zookeeper.reporter import zookeeper_stamp
 
 ACL: Final = "/kafka-acl"
 EXTENDED_ACL: Final = "/kafka-acl-extended"

@@ -9,10 +9,10 @@ from typing import Final
 
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.zookeeper.branch import Branch
-from ktui.adapters.zookeeper.connection.port import ZkSession
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, ZNode, decode_nodes
 from ktui.adapters.zookeeper.decode import UnreadableNodeError
-from ktui.adapters.zookeeper.fault_report import SourceReporter, summarize_unreadable
+from ktui.adapters.zookeeper.reporter import SourceReporter, summarize_unreadable
 
 BATCH_SIZE: Final = 500
 """The number of znodes per request during a full read."""

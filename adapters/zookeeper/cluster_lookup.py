@@ -15,7 +15,7 @@ from ktui.adapters.common.errors import (
     ZooKeeperConnectError,
 )
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
-from ktui.adapters.zookeeper.connection.port import OpenSession, SessionState, ZkSession
+from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.wire import decode_nodes
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig

@@ -14,7 +14,7 @@ from ktui.adapters.cluster.redaction import is_sensitive, redact_value
 from ktui.adapters.zookeeper.branch import Branch, ListChildren
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
 from ktui.adapters.zookeeper.decode import CONFIG, CONFIG_CHANGES, DEFAULT_ENTITY, parse_config_overrides
-from ktui.adapters.zookeeper.fault_report import zookeeper_stamp
+from ktui.adapters.zookeeper.reporter import zookeeper_stamp
 
 _RESOURCE_TYPES: Final = {
     "topics": "topic", "brokers": "broker", "users": "user", "clients": "client-id", "ips": "ip",

@@ -9,7 +9,7 @@ from ktui.adapters.cluster.events import ClusterEvent, FeaturesChanged
 from ktui.adapters.zookeeper.branch import Branch, ListChildren
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
 from ktui.adapters.zookeeper.decode import FEATURE, parse_feature_node
-from ktui.adapters.zookeeper.fault_report import zookeeper_stamp
+from ktui.adapters.zookeeper.reporter import zookeeper_stamp
 
 
 class FeatureBranch(Branch):

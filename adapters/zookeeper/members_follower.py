@@ -12,7 +12,7 @@ from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified, Cont
 from ktui.adapters.cluster.model import Broker, Controller, Migration, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
-from ktui.adapters.zookeeper.connection.port import ZkSession
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode, decode_nodes
 from ktui.adapters.zookeeper.decode import (
     BROKER_IDS,
@@ -27,8 +27,8 @@ from ktui.adapters.zookeeper.decode import (
     parse_controller_epoch,
     parse_migration_node,
 )
-from ktui.adapters.zookeeper.fault_report import SourceReporter, summarize_unreadable, zookeeper_stamp
 from ktui.adapters.zookeeper.registered_brokers import BrokerNode, parse_broker_registration
+from ktui.adapters.zookeeper.reporter import SourceReporter, summarize_unreadable, zookeeper_stamp
 from ktui.aliases import method_aliases
 
 FULL_READ_INTERVAL_S: Final = 5.0

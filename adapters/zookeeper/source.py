@@ -20,13 +20,13 @@ from ktui.adapters.zookeeper.branch_follower import BranchFollower
 from ktui.adapters.zookeeper.cluster_lookup import read_registrations
 from ktui.adapters.zookeeper.config_branch import ConfigBranch
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
-from ktui.adapters.zookeeper.connection.port import OpenSession, SessionState, ZkSession
+from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.decode import DELETE_TOPICS
-from ktui.adapters.zookeeper.fault_report import SourceReporter, zookeeper_stamp
 from ktui.adapters.zookeeper.feature_branch import FeatureBranch
 from ktui.adapters.zookeeper.members_follower import MembersFollower
+from ktui.adapters.zookeeper.reporter import SourceReporter, zookeeper_stamp
 from ktui.adapters.zookeeper.topics.topics_follower import TopicsFollower
 from ktui.aliases import method_aliases
 
@@ -72,7 +72,9 @@ class _ConnectionGate:
 
 @method_aliases(look_at="set_visible_topics", tell_all="report_all")
 class ZooKeeperSource:
-    """A `ClusterSource` that reads cluster state from ZooKeeper. It survives dead servers, lost sessions and denied reads."""
+    """A `ClusterSource` that reads cluster state from ZooKeeper. It survives dead servers, lost sessions and
+    denied reads.
+    """
 
     name = SourceName.ZOOKEEPER
 

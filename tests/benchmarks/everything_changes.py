@@ -22,7 +22,7 @@ from ktui.adapters.cluster.model import Broker, BrokerState, Controller, Mode
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot, ConnectorTask
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType, LagStatus
-from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from tests.adapters.groups.test_problems import detail, part
 
 TOPICS: Final = 10_000

@@ -9,9 +9,9 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups import rounds
-from ktui.adapters.groups.rounds import MAX_CYCLE_S
-from ktui.adapters.groups.watcher import GroupPoller
+from ktui.adapters.groups import schedule
+from ktui.adapters.groups.poller import GroupPoller
+from ktui.adapters.groups.schedule import MAX_CYCLE_S
 from tests.benchmarks.process_costs import usual_cores
 from tests.benchmarks.watched_groups import MadeUpCluster
 from tests.support.figures import Report
@@ -26,7 +26,7 @@ BYTES_PER_S: Final = 20_000
 
 
 async def test_a_thousand_groups_a_minute(monkeypatch: pytest.MonkeyPatch, report: Report) -> None:
-    monkeypatch.setattr(rounds, "START_S", 0.0)
+    monkeypatch.setattr(schedule, "START_S", 0.0)
     cluster = MadeUpCluster(GROUPS, PARTITIONS, BROKERS)
     watch = GroupPoller(cluster, lambda: cluster.snapshot)
     running = asyncio.create_task(watch.run())

@@ -12,9 +12,9 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.common.garbage import collect_with_short_pauses, freeze_loaded_objects
-from ktui.adapters.groups.view import GroupInterest
-from ktui.adapters.groups.watcher import GROUPS_INTERVAL_S, GroupPoller
+from ktui.adapters.common.gc_tuning import collect_with_short_pauses, freeze_loaded_objects
+from ktui.adapters.groups.poller import GROUPS_INTERVAL_S, GroupPoller
+from ktui.adapters.groups.snapshot import GroupInterest
 from tests.adapters.groups.large_group import NAME, LargeGroup
 from tests.benchmarks.process_costs import usual_cores
 from tests.support.figures import Report

@@ -9,7 +9,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connectors.watch import ConnectorPoller
+from ktui.adapters.connectors.poller import ConnectorPoller
 from ktui.adapters.connectors.worker import ConnectWorker
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.figures import Report

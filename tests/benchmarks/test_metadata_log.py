@@ -17,7 +17,7 @@ import pytest
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.timeline.kinds import EventKind
-from ktui.tui.text.event_words import summarize_event_group
+from ktui.tui.text.events import summarize_event_group
 from tests.benchmarks.machine_stalls import MachineStalls
 from tests.benchmarks.process_costs import quantile, resident_mb
 from tests.benchmarks.screen_phases import ScreenPhases, milliseconds

@@ -16,14 +16,14 @@ from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.groups.ends import LeaderRanges
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.groups.log_offsets import LeaderRanges
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.metrics.exporter import build_metrics_page
 from ktui.adapters.metrics.server import MetricsServer
 from ktui.adapters.metrics.text import compress_page, remove_samples
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
-from ktui.tui.cli.watch.running import GIL_SWITCH_INTERVAL_S
+from ktui.tui.cli.watch.runner import GIL_SWITCH_INTERVAL_S
 from tests.benchmarks.process_costs import core_share, resident_mb
 from tests.integration.test_watch_metrics import commit
 from tests.support.clients.independent import Librdkafka, wait_until

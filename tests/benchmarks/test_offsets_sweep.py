@@ -18,7 +18,7 @@ from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
 from ktui.adapters.client.requests.offsets.template import RepeatedResponses
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST, offsets_format
 from ktui.adapters.common.steps import Steps, run_steps_sync
-from ktui.adapters.rates.sampling.offsets_line import LeaderOffsetsRequest
+from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench

@@ -15,9 +15,9 @@ from typing import Any, Final
 import pytest
 
 from ktui.adapters.cluster.events import ClusterEvent, QuorumObserved
-from ktui.adapters.common.garbage import collect_with_short_pauses
-from ktui.adapters.groups.view import GroupsSnapshot
-from ktui.adapters.live.picture import ClusterState, StatePublisher
+from ktui.adapters.common.gc_tuning import collect_with_short_pauses
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.live.state_publisher import ClusterState, StatePublisher
 from ktui.adapters.polling.topics import TopicsPoller
 from ktui.adapters.problems.model import ProblemKind
 from tests.adapters.polling.poll_states import state
@@ -108,7 +108,8 @@ async def test_everything_changes_at_once(report: Report) -> None:
             await watched.until(lambda picture: bool(picture.problems.of(ProblemKind.BROKER_MISSING)))
             took_s = time.process_time() - began - read_s
         wrong = watched.pictures.picture.problems
-    assert [len(wrong.of(kind)) for kind in (ProblemKind.BROKER_MISSING, ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED)] == [
+    assert [len(wrong.of(kind)) for kind in (ProblemKind.BROKER_MISSING, ProblemKind.GROUP_STUCK,
+    ProblemKind.TASK_FAILED)] == [
         1, made.GROUPS, made.CONNECTORS,
     ]  # fmt: skip
     for what, pieces in (("first load", at_first), ("all changes", later)):

@@ -15,7 +15,7 @@ import pytest
 from confluent_kafka import Consumer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.rates.sampling import measure
 from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
 from ktui.adapters.sandbox.cluster import Sandbox

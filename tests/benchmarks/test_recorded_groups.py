@@ -10,11 +10,11 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, group, groups
+from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, group, groups
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench

@@ -10,10 +10,10 @@ import pytest
 from ktui.adapters.cluster.events import SourceName, TopicsReplaced, TopicState
 from ktui.adapters.cluster.partitions import build_table
 from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
-from ktui.adapters.timeline.story import EventGroup
 from ktui.adapters.timeline.timeline import Timeline
-from ktui.tui.text.event_words import summarize_event_group
+from ktui.tui.text.events import summarize_event_group
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, without
 from tests.support.figures import Report

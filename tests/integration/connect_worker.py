@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.connect.practice import TOPIC
+from ktui.adapters.sandbox.connect.sample_connectors import TOPIC
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until

@@ -15,10 +15,10 @@ from typing import Any, Final
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType  # type: ignore[attr-defined]
 
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.watch import WaitPolicy
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes
 from tests.support.live import target

@@ -11,6 +11,7 @@ import pytest
 from confluent_kafka.admin import ResourceType  # type: ignore[attr-defined]
 
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
@@ -18,8 +19,7 @@ from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign
-from ktui.adapters.changes.operator import ChangeExecutor
-from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.common.errors import GuardError, RequestError

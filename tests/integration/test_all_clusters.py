@@ -12,7 +12,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups.judgement import MIN_STALL_TIMEOUT_S as STANDS_S
+from ktui.adapters.groups.health import MIN_STALL_TIMEOUT_S as STANDS_S
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until

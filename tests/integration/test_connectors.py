@@ -11,7 +11,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.connect.practice import FAILING_SINK, SINK, SOURCE, TOPIC
+from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK, SINK, SOURCE, TOPIC
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
 from tests.support.figures import Report

@@ -10,7 +10,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration.lone_node import LoneNode, lone_node
 from tests.support.patience import SERVER_PATIENCE_S

@@ -15,12 +15,12 @@ import pytest
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
+from ktui.adapters.groups.history.events import GroupEventKind, group_events
+from ktui.adapters.groups.history.lag import GroupHistory, read_history
+from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
+from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.model import GroupType
-from ktui.adapters.groups.past.events import GroupEventKind, group_events
-from ktui.adapters.groups.past.history import GroupHistory, read_history
-from ktui.adapters.groups.past.log_reading import ReadLimits, read_group_log
-from ktui.adapters.groups.past.model import GroupLog
-from ktui.adapters.live.one_round import OpenCluster, open_cluster
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster
 from ktui.adapters.sandbox.spec import SandboxMode
 from tests.integration.lone_node import lone_node
 from tests.integration.real import WITHIN_S, Real

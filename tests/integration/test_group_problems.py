@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterator
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui.adapters.groups import judgement, lag, problems, rounds, watcher
+from ktui.adapters.groups import health, lag, poller, problems, schedule
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.feed import Feed
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import wait_until
@@ -29,13 +29,13 @@ QUICK_S = 2.0
 @pytest.fixture
 def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
     """Some seconds count as the minute after which a group that stands still is stuck."""
-    monkeypatch.setattr(rounds, "START_S", 0.0)
+    monkeypatch.setattr(schedule, "START_S", 0.0)
     for name in ("LEAST_ROUND_S", "LATE_ROUND_S", "TOLD_S"):
-        monkeypatch.setattr(watcher, name, 0.5)
+        monkeypatch.setattr(poller, name, 0.5)
     for name in ("LEAST_S", "LATE_S"):
         monkeypatch.setattr(lag, name, QUICK_S)
     for name in ("PATIENCE_S", "UNKNOWN_PATIENCE_S"):
-        monkeypatch.setattr(judgement, name, 2 * QUICK_S)
+        monkeypatch.setattr(health, name, 2 * QUICK_S)
 
 
 @pytest.mark.usefixtures("hurried")
@@ -94,7 +94,7 @@ def commit(servers: str, name: str, *offsets: int) -> None:
 def test_a_group_whose_consumers_are_gone_is_critical(
     cluster: Sandbox, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    for module in (judgement, problems):
+    for module in (health, problems):
         monkeypatch.setattr(module, "LATE_S", QUICK_S)
     with SickGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic()

@@ -17,7 +17,7 @@ from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connectors import problems
 from ktui.adapters.problems.model import Problem, SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.connect.practice import FAILING_SINK
+from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.connect_worker import WithConnect
 from tests.support.figures import Report

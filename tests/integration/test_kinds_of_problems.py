@@ -13,7 +13,7 @@ from typing import Final
 import pytest
 from confluent_kafka import Producer
 
-from ktui.adapters.cluster.disks import copies
+from ktui.adapters.cluster.disks import reassignment_progress
 from ktui.adapters.polling import mode_and_log_dirs, throttles
 from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -38,7 +38,7 @@ def _often(monkeypatch: pytest.MonkeyPatch) -> None:
     """What is asked once a minute is asked every two seconds, and a move is stuck after five."""
     monkeypatch.setattr(throttles, "PERIOD_S", OFTEN_S)
     monkeypatch.setattr(mode_and_log_dirs, "LOG_DIRS_PERIOD_S", OFTEN_S)
-    monkeypatch.setattr(copies, "STALLED_AFTER_S", 2 * OFTEN_S)
+    monkeypatch.setattr(reassignment_progress, "STALLED_AFTER_S", 2 * OFTEN_S)
 
 
 @pytest.fixture

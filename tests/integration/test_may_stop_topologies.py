@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.integration.real import Real

@@ -60,7 +60,7 @@ class Partition(NamedTuple):
         return f"{self.topic}-{self.number}"
 
 
-@pytest.mark.flaky(reruns=1, only_rerun=["NodeFailed"])  # an unsafe yes must not be retried away
+@pytest.mark.flaky(reruns=1, only_rerun=["NodeFailedError"])  # an unsafe yes must not be retried away
 @pytest.mark.parametrize("topology", TOPOLOGIES)
 def test_every_yes_is_safe(
     topology: str, tmp_path: Path, report: Report, monkeypatch: pytest.MonkeyPatch

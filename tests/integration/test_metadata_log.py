@@ -17,7 +17,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.cluster.events import ClusterEvent, Gap, TopicsReplaced
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction

@@ -6,8 +6,8 @@ from collections.abc import Callable
 
 import pytest
 
-from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import ProblemKind
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.support.live import Live, is_whole, target

@@ -13,7 +13,7 @@ from typing import Final
 import pytest
 from confluent_kafka import Producer
 
-from ktui.adapters.changes.dead_letters.choice import SendBack
+from ktui.adapters.changes.dead_letters.selection import SendBack
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.sandbox.cluster import Sandbox

@@ -7,7 +7,7 @@ import time
 import pytest
 
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.live import Live, is_whole, target

@@ -16,11 +16,11 @@ from confluent_kafka import KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewPartitions, OffsetSpec  # type: ignore[attr-defined]
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.rates.frames import RateFrame
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.sampling.measure import ThroughputMeasurement, measure_rates
-from ktui.adapters.rates.view import RatesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
 from tests.integration.test_produce import read_topic

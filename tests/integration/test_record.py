@@ -30,13 +30,13 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.web_address import parse_web_addresses
-from ktui.adapters.groups.view import GroupInterest
-from ktui.adapters.live.picture import ClusterState
-from ktui.adapters.problems.book import NOT_CHECKED
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.tracker import NOT_CHECKED
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
 from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, parse_frame_header, read_payload
-from ktui.adapters.recordings.metadata_folder import MetadataLogTape
+from ktui.adapters.recordings.metadata_tape import MetadataLogTape
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.session import record_into

@@ -18,13 +18,13 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connectors.model import ConnectorsSnapshot
-from ktui.adapters.groups.view import GroupsSnapshot
-from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
-from ktui.adapters.recordings.folders.files import list_recordings
-from ktui.adapters.recordings.folders.tape import open_directory_tape
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.recordings.directories.files import list_recordings
+from ktui.adapters.recordings.directories.tape import open_directory_tape
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.connect.practice import FAILING_SINK, TOPIC
+from ktui.adapters.sandbox.connect.sample_connectors import FAILING_SINK, TOPIC
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.traffic import Traffic
 from tests.integration.connect_worker import WithConnect

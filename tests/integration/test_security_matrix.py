@@ -18,7 +18,7 @@ from confluent_kafka import Producer
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.live.connect import LiveCluster
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.sandbox.listeners import ADMIN
 from ktui.adapters.sandbox.security.secured_files import unsecured_token
 from tests.integration.secured import PLAINTEXT, Secured

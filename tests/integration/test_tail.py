@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import StopReason, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Offset
-from ktui.adapters.records.tail_view import StopReason, TailState
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.tails import CODECS, Pen, Sent, Watched, as_sent, assert_same, read, whole
 

@@ -11,11 +11,11 @@ from confluent_kafka.admin import AdminClient, NewPartitions  # type: ignore[att
 
 from ktui.adapters.records.filters.conditions import KeyIs
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.tail_snapshot import TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
-from ktui.adapters.records.tail_view import TailState
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka
 from tests.support.patience import SERVER_PATIENCE_S

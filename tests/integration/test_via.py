@@ -22,9 +22,9 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
 from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.tui.actions.screens import SCREENS
-from ktui.tui.kinds import topics
-from ktui.tui.kinds.brokers import BROKER
-from ktui.tui.kinds.groups import GROUP as GROUP_NAME
+from ktui.tui.resources import topics
+from ktui.tui.resources.brokers import BROKER
+from ktui.tui.resources.groups import GROUP as GROUP_NAME
 from tests.integration.lone_node import LoneNode, lone_node
 from tests.integration.test_keyboard import into_bar
 from tests.support.clients.independent import Librdkafka, wait_until

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.alerts import courier
-from ktui.adapters.alerts.book import AlertTracker
-from ktui.adapters.alerts.courier import AlertSender
+from ktui.adapters.alerts import sender
 from ktui.adapters.alerts.model import Sighting
 from ktui.adapters.alerts.receivers import WebReceiver
+from ktui.adapters.alerts.sender import AlertSender
+from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
 from tests.support.clients.independent import wait_until
@@ -66,7 +66,7 @@ async def test_a_second_missing_broker_is_a_page_of_its_own(tmp_path: Path) -> N
 async def test_a_resolution_survives_a_restart_of_alertmanager(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(courier, "REPEAT_S", 0.0)
+    monkeypatch.setattr(sender, "REPEAT_S", 0.0)
     with Webhook() as pager:
         config, port = documented_config(pager), free_port()
         with alertmanager_with(config, tmp_path, port) as url:

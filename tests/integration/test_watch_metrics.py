@@ -15,8 +15,8 @@ import pytest
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from ktui.adapters.recordings.folders.files import list_recordings
-from ktui.adapters.recordings.folders.places import cluster_directory
+from ktui.adapters.recordings.directories.files import list_recordings
+from ktui.adapters.recordings.directories.locations import cluster_directory
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java

@@ -16,7 +16,7 @@ from ktui.adapters.polling import throttles
 from ktui.adapters.problems.model import SuggestedAction
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction
-from ktui.tui.problems.standstill import summarize_outage
+from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import plain
 from tests.integration.watching import SLACK_S, Watcher, watching, watching_brokers

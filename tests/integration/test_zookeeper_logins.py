@@ -19,7 +19,7 @@ from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
 from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
-from ktui.adapters.sandbox.nodes.serving import is_zookeeper_ready
+from ktui.adapters.sandbox.nodes.readiness import is_zookeeper_ready
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble

@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone

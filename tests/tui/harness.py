@@ -12,7 +12,7 @@ from textual import events
 from textual.pilot import Pilot
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.rates.view import RatesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.application.app import KtuiApp
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.widgets.text.cells import SELECTED_MARK

@@ -9,8 +9,8 @@ from math import nan
 
 from ktui.adapters.rates.frames import RateFrame
 from ktui.adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, RateMethod
-from ktui.adapters.rates.slots import SeriesSnapshot
-from ktui.adapters.rates.view import RatePoint, RatesSnapshot
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from tests.tui.builders import NOW
 
 Samples = tuple[float | None, ...]

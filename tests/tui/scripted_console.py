@@ -6,8 +6,8 @@ from typing import Any
 
 from ktui.tui.application.app import KtuiApp
 from ktui.tui.console.settings import ConsoleSettings
-from ktui.tui.look.themes import resolve_appearance
 from ktui.tui.profiles.config import Config
+from ktui.tui.themes.palettes import resolve_appearance
 from tests.tui.builders import small
 from tests.tui.scripted_feed import ScriptedFeed
 

@@ -9,10 +9,10 @@ from dataclasses import replace
 from typing import Any
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.yield_to_screen import ScreenPriority
-from ktui.adapters.groups.view import NO_INTEREST, GroupInterest
-from ktui.adapters.live.picture import ClusterState, StateCallback
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState, StateCallback
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.tui.builders import NOW
 

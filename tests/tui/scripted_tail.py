@@ -12,8 +12,7 @@ import pytest
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.record import Headers, Record, TimestampType
 from ktui.adapters.records.running_tail import OnView
-from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_view import (
+from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
     PartitionPosition,
     RecordWindow,
@@ -21,6 +20,7 @@ from ktui.adapters.records.tail_view import (
     TailSnapshot,
     TailState,
 )
+from ktui.adapters.records.tail_spec import TailSpec
 from tests.tui.builders import NOW
 
 AT_MS = round(NOW * 1000)

@@ -26,12 +26,12 @@ from ktui.adapters.connectors.model import (
     ConnectorsSnapshot,
     ConnectorTask,
 )
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.adapters.timeline import scripted_cluster
 from tests.tui.builders import (

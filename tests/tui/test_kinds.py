@@ -11,12 +11,12 @@ from pathlib import Path
 import pytest
 
 from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, Command
-from ktui.tui.actions.kind import ResourceType
-from ktui.tui.actions.kinds import KINDS, resolve_command
-from ktui.tui.kinds import FILES
-from ktui.tui.kinds.acls import SelectedAcl
-from ktui.tui.kinds.connectors import SelectedConnector
-from ktui.tui.kinds.groups import SelectedGroup
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.resource_types import KINDS, resolve_command
+from ktui.tui.resources import FILES
+from ktui.tui.resources.acls import SelectedAcl
+from ktui.tui.resources.connectors import SelectedConnector
+from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.screen_names import ScreenName
 
 TUI = Path(__file__).resolve().parents[2] / "tui"

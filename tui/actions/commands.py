@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.tui.actions.command_kinds import TIME_ARGUMENT, Argument, Command, CommandLocation, HelpGroup
-from ktui.tui.actions.kinds import KINDS
+from ktui.tui.actions.command import TIME_ARGUMENT, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screens import SCREEN_COMMANDS
 
 __all__ = (

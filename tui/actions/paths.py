@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 from urllib.parse import quote, unquote
 
-from ktui.tui.actions.kinds import KINDS
 from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screens import BY_NAME, SCREENS
 
 VARIABLE: Final = "KTUI_PAGE_PATH"

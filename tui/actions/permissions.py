@@ -11,8 +11,7 @@ from functools import cache
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.acls.model import ResourceKind
-from ktui.tui.actions.kinds import KINDS
-from ktui.tui.actions.rights import (
+from ktui.tui.actions.required_permissions import (
     CONFIGS_OF_CLUSTER,
     CONFIGS_OF_TOPIC,
     DESCRIBE_CLUSTER,
@@ -22,6 +21,7 @@ from ktui.tui.actions.rights import (
     DataAccess,
     RequiredPermission,
 )
+from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screens import BY_NAME, SCREENS
 
 __all__ = (

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from ktui.adapters.problems.model import ProblemKind
 from ktui.aliases import method_aliases
-from ktui.tui.actions.command_kinds import FILTER, NO_ARGUMENT, Argument, Command, HelpGroup
+from ktui.tui.actions.command import FILTER, NO_ARGUMENT, Argument, Command, HelpGroup
 from ktui.tui.actions.page_stack import Location
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.picture import ClusterState
-    from ktui.tui.actions.selected import SelectionSource
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.tui.actions.selection import SelectionSource
 
 
 def _always_true(picture: ClusterState) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.tui.actions.kinds import KINDS
+from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screen import Screen
 
 __all__ = ("BY_NAME", "NUMBERED", "SCREENS", "SCREEN_COMMANDS", "Screen")

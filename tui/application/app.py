@@ -19,28 +19,28 @@ from textual.worker import Worker, WorkerState
 
 from ktui.adapters.cluster.model import is_same_except_quorum
 from ktui.aliases import method_aliases
-from ktui.tui.actions.command_kinds import CommandError
+from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.screens import BY_NAME as SCREENS
-from ktui.tui.application import first_picture
+from ktui.tui.application import startup_preview
 from ktui.tui.application.bindings import bindings, palette_entries
 from ktui.tui.application.browser_tab import BrowserTab
 from ktui.tui.application.command_line import completions, parse
+from ktui.tui.application.dialog_mixin import DialogMixin
 from ktui.tui.application.dispatch import CommandDispatcher
-from ktui.tui.application.drawn_seconds import RedrawSchedule
 from ktui.tui.application.heartbeat import Heartbeat
-from ktui.tui.application.kept_histories import HistoryPins
-from ktui.tui.application.opened_dialogs import DialogMixin
+from ktui.tui.application.history_pins import HistoryPins
 from ktui.tui.application.preload import preload_screens
-from ktui.tui.application.save_picture import save_screenshot
+from ktui.tui.application.redraw_schedule import RedrawSchedule
+from ktui.tui.application.screenshot import save_screenshot
 from ktui.tui.application.visible_topics import VisibleTopics
 from ktui.tui.console.feed import FeedPort, PlayerPort
-from ktui.tui.console.newest_picture import StateMailbox, UpdateThrottle
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import Clock, ConsoleState
-from ktui.tui.kinds.topics import topic_location
-from ktui.tui.look.themed_app import ThemedApp
+from ktui.tui.console.state_mailbox import StateMailbox, UpdateThrottle
+from ktui.tui.resources.topics import topic_location
 from ktui.tui.text.header import header_segments
+from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal, unexpected_errors
 from ktui.tui.views import keys
 from ktui.tui.views.messages import (
@@ -61,9 +61,12 @@ from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import line
 
-MIN_SIZE: Final = Size(*first_picture.MIN_TERMINAL_SIZE)
+MIN_SIZE: Final = Size(*startup_preview.MIN_TERMINAL_SIZE)
 PRELOAD_DEADLINE_S: Final = 3.0
-TOO_SMALL: Final = f"This window is too small. ktui needs at least {MIN_SIZE.width} x {MIN_SIZE.height} (80 x 24 is recommended)."
+TOO_SMALL: Final = (
+    f"This window is too small. ktui needs at least {MIN_SIZE.width} x "
+    f"{MIN_SIZE.height} (80 x 24 is recommended)."
+)
 
 
 def _load_command_provider() -> type[Provider]:

@@ -9,7 +9,7 @@ from textual.binding import Binding, BindingType
 
 from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
 from ktui.tui.application.dispatch import CommandDispatcher
-from ktui.tui.look.themes import OWN_THEMES
+from ktui.tui.themes.palettes import OWN_THEMES
 
 
 def bindings() -> list[BindingType]:

@@ -8,9 +8,9 @@ from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import NO_ARGUMENT, CommandError
+from ktui.tui.actions.command import NO_ARGUMENT, CommandError
 from ktui.tui.actions.commands import BY_WORD, Command
-from ktui.tui.actions.kinds import KINDS
+from ktui.tui.actions.resource_types import KINDS
 
 MAX_COMPLETIONS: Final = 40
 _MAX_SUGGESTIONS: Final = 2
@@ -126,7 +126,7 @@ def _complete_theme(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     """Return the theme names that start with the prefix."""
     from textual.theme import BUILTIN_THEMES
 
-    from ktui.tui.look.themes import OWN_THEMES
+    from ktui.tui.themes.palettes import OWN_THEMES
 
     del snapshot
     return (name for name in (*OWN_THEMES, *BUILTIN_THEMES) if name.startswith(start))

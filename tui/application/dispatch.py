@@ -8,15 +8,13 @@ from typing import Protocol
 from textual.theme import BUILTIN_THEMES
 
 from ktui.aliases import method_aliases
-from ktui.tui.actions.command_kinds import CommandError
+from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, Command
-from ktui.tui.actions.kinds import resolve_command
 from ktui.tui.actions.page_stack import Location, PageStack
+from ktui.tui.actions.resource_types import resolve_command
 from ktui.tui.actions.screens import BY_NAME as SCREENS
-from ktui.tui.actions.selected import Selection
-from ktui.tui.application.command_line import ParsedCommand
-from ktui.tui.application.replay_handlers import replay_handlers, request_replay, seek
-from ktui.tui.application.why_not import (
+from ktui.tui.actions.selection import Selection
+from ktui.tui.application.availability import (
     HasView,
     available_commands,
     disabled_reason,
@@ -26,9 +24,11 @@ from ktui.tui.application.why_not import (
     unavailable_reason,
     usage_instructions,
 )
+from ktui.tui.application.command_line import ParsedCommand
+from ktui.tui.application.replay_handlers import replay_handlers, request_replay, seek
 from ktui.tui.console.state import PACE_STEP, ConsoleState
-from ktui.tui.look.themes import OWN_THEMES
 from ktui.tui.text.formats import size_with_unit
+from ktui.tui.themes.palettes import OWN_THEMES
 from ktui.widgets.bars.command_bar import CommandBar
 
 

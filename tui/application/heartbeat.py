@@ -8,7 +8,7 @@ from typing import Final, Protocol
 
 from textual.timer import Timer, TimerCallback
 
-from ktui.tui.console.newest_picture import UpdateThrottle
+from ktui.tui.console.state_mailbox import UpdateThrottle
 from ktui.tui.tty import terminal, unexpected_errors
 
 PERIOD_S: Final = 1.0

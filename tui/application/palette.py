@@ -15,9 +15,9 @@ from ktui.tui.actions.search import Match, search
 from ktui.tui.application.bindings import palette_entry
 from ktui.tui.application.dispatch import CommandDispatcher
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.topics import complete_topic_name, topic_location
-from ktui.tui.look.themes import OWN_THEMES
+from ktui.tui.resources.topics import complete_topic_name, topic_location
 from ktui.tui.text.sanitise import safe
+from ktui.tui.themes.palettes import OWN_THEMES
 from ktui.tui.views.messages import Navigate
 
 MAX_TOPIC_RESULTS: Final = 20

@@ -8,7 +8,7 @@ import importlib
 import threading
 from typing import Final
 
-from ktui.adapters.common.yield_to_screen import ScreenPriority
+from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.tui.actions.commands import COMMANDS
 from ktui.tui.actions.screens import SCREENS
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ktui.adapters.groups.view import NO_INTEREST
+from ktui.adapters.groups.snapshot import NO_INTEREST
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.view import View
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.groups.judgement import has_members
+from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import (
     NORMAL_TIME_LAG_S,
     PAST_STEPS,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.tui.lists.damage import AffectedTopic, ImpactLevel, PartitionImpact
+from ktui.tui.lists.impact import AffectedTopic, ImpactLevel, PartitionImpact
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone

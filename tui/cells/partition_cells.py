@@ -14,7 +14,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.text.formats import UNKNOWN, ids
-from ktui.tui.text.words import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_LABELS
+from ktui.tui.text.labels import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_LABELS
 from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 GONE = "✕"

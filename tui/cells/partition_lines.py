@@ -10,8 +10,8 @@ from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact, isr_cell, leader_cell, replicas_cell
 from ktui.tui.text.formats import number
+from ktui.tui.text.labels import CLASS_TONE, partition_class_text
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import CLASS_TONE, partition_class_text
 from ktui.widgets.text.cells import Cell, Line, TextRun, Tone, as_line
 from ktui.widgets.text.fitting import fit_line
 

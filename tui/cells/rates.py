@@ -7,7 +7,7 @@ from itertools import dropwhile
 from typing import Final
 
 from ktui.adapters.rates.keys import ClusterKey, RateKey
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.formats import rate
 from ktui.widgets.charts.sparklines import Values, peak, rate_cell, rate_column

@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.exits import exit_process, report_internal_error
-from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, parse_optional_tunnel, target_from_options
+from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, target_from_options
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, RunCommand, UseProfile, UseTarget
 from ktui.tui.profiles.config import Config, read_config
+from ktui.tui.profiles.connection import parse_optional_tunnel
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
 
@@ -45,7 +46,7 @@ def _run_picker(
     """Run the cluster picker and return the user's choice. Exits the process on quit or crash."""
     terminal.prepare()
     from ktui.tui.connect.app import ConnectApp
-    from ktui.tui.look.themes import resolve_appearance
+    from ktui.tui.themes.palettes import resolve_appearance
 
     config = read_config()
     via = parse_optional_tunnel(given["via"]) if current is None else None

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.common.garbage import MIN_OBJECTS_TO_FREEZE, freeze_allocations
-from ktui.tui.application.earlier import run_with_replays
-from ktui.tui.cli.all_clusters import ClusterSwitcher
+from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocations
+from ktui.tui.application.replay_switch import run_with_replays
+from ktui.tui.cli.cluster_switcher import ClusterSwitcher
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.exits import ExitCode, print_error, report_internal_error
 from ktui.tui.cli.options import has_address, pop_connection_options, prepare_target, require_address
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from ktui.adapters.live.feed import Feed
     from ktui.tui.cli.choose_cluster import ClusterPicker
     from ktui.tui.console.settings import ConsoleSettings
-    from ktui.tui.tty.own_app import BaseApp
+    from ktui.tui.tty.base_app import BaseApp
     from ktui.tui.tty.terminal import Stoppable
 
 
@@ -149,7 +149,7 @@ def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topi
     feed = Feed(target)
     feed.begin()
 
-    from ktui.tui.application.first_picture import create_startup_preview
+    from ktui.tui.application.startup_preview import create_startup_preview
 
     charset = detect_charset(config.wants_ascii)
     preview = create_startup_preview(
@@ -164,7 +164,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
     """Build the console settings that come from the target and the config, regardless of the first screen."""
     from ktui.tui.actions import paths
     from ktui.tui.console.settings import ConsoleSettings
-    from ktui.tui.look.themes import resolve_appearance
+    from ktui.tui.themes.palettes import resolve_appearance
 
     return ConsoleSettings(
         name=name,

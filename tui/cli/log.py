@@ -11,7 +11,7 @@ from typing import Final
 
 from ktui import __version__
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.profiles.redacted import redact_config
+from ktui.tui.profiles.redaction import redact_config
 
 log = logging.getLogger("ktui")
 

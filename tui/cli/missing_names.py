@@ -53,7 +53,7 @@ async def suggestion_for(error: RequestError) -> str:
     if not typed:
         return ""
     # Imported before the clock starts: on a busy machine, loading it can take longer than the lookup.
-    import_module("ktui.adapters.live.one_round")
+    import_module("ktui.adapters.live.oneshot")
     async with asyncio.timeout(LOOKUP_TIMEOUT_S):
         existing = await _fetch_existing_names(context.meta[TARGET], placeholder)
     missing = [name for name in typed if name not in existing]
@@ -78,12 +78,12 @@ def _mentions_name(message: str, name: str) -> bool:
 
 async def _fetch_existing_names(target: ConnectionConfig, placeholder: str) -> Collection[str]:
     """Fetch the names of all topics or groups that the principal may describe."""
-    from ktui.adapters.live.one_round import open_cluster
+    from ktui.adapters.live.oneshot import open_cluster
 
     async with open_cluster(target) as cluster:
         snapshot = await cluster.connected(with_names=placeholder == _TOPIC)
         if placeholder == _TOPIC:
             return {topic.name for topic in snapshot.topics}
-        from ktui.adapters.groups.one_look import GroupReader
+        from ktui.adapters.groups.oneshot import GroupReader
 
         return await GroupReader(cluster.pool, snapshot, timeout_s=LOOKUP_TIMEOUT_S).list_all()

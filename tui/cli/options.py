@@ -11,10 +11,10 @@ import click
 from click.core import ParameterSource
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.connect_option import connect_option
 from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.log_options import LOG_OPTIONS
+from ktui.tui.cli.param_types import Seconds
 from ktui.tui.tty.charset import ASCII_VARIABLE
 
 if TYPE_CHECKING:

@@ -15,7 +15,7 @@ from click.core import ParameterSource
 
 from ktui import __version__
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.garbage import collect_rarely, collect_with_short_pauses
+from ktui.adapters.common.gc_tuning import collect_rarely, collect_with_short_pauses
 from ktui.tui.cli.exits import exit_code_for, exit_process, print_error, report_internal_error
 from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, CommandGroup, write_section
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options

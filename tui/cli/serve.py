@@ -81,7 +81,7 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
             "--allow-remote to allow remote access."
         )
     try:
-        from ktui.tui.cli.page import ConsoleServer
+        from ktui.tui.cli.web_server import ConsoleServer
     except ImportError:
         raise ConfigError(
             "ktui serve requires the textual-serve package. Install it with: pipx inject kafka-ktui textual-serve"

@@ -10,8 +10,7 @@ from click.core import ParameterSource
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.tui.profiles.opening import parse_optional_tunnel as route_of
-from ktui.tui.profiles.opening import profile_connection_config
+from ktui.tui.profiles.connection import parse_optional_tunnel, profile_connection_config
 
 if TYPE_CHECKING:
     from ktui.tui.profiles.profile import Profile

@@ -15,27 +15,46 @@ from textual.message import Message
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.application.heartbeat import Heartbeat
-from ktui.tui.application.sentences import NotifyingApp
+from ktui.tui.application.notifications import NotifyingApp
 from ktui.tui.clusters.board import ClusterBoard
-from ktui.tui.clusters.glance import ClusterSummary, worst_first
-from ktui.tui.clusters.help import clusters_help
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.clusters.page import ClusterListData, ScrollPosition, render_page
-from ktui.tui.clusters.words import HEALTH_SYMBOLS, status_detail, status_line
+from ktui.tui.clusters.status_text import HEALTH_SYMBOLS, status_detail, status_line
+from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary, worst_first
 from ktui.tui.connect.choices import KeepCluster, UseTarget
-from ktui.tui.console.newest_picture import UpdateThrottle
 from ktui.tui.console.settings import ConsoleAppearance
-from ktui.tui.look.themed_app import ThemedApp
+from ktui.tui.console.state_mailbox import UpdateThrottle
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
+from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal
 from ktui.widgets.bars.command_bar import CommandBar
 from ktui.widgets.bars.filter_bar import FilterBar
 from ktui.widgets.bars.key_bar import KeyBar
-from ktui.widgets.text.cells import plain
+from ktui.widgets.forms.confirm import Notice
+from ktui.widgets.text.cells import TextRun, Tone, line, plain
 from ktui.widgets.text.fitting import fit, text_width
 
+_MEANINGS: Final = {
+    ClusterHealth.RED: "critical: clients cannot read or write",
+    ClusterHealth.AMBER: "warning: at risk from another failure, or getting worse",
+    ClusterHealth.SILENT: "not responding, or authentication required",
+    ClusterHealth.PARTLY_KNOWN: "no problems found, but some checks were not possible",
+    ClusterHealth.WELL: "healthy (2h+ means for at least two hours)",
+}
+_KEYS: Final = {
+    "enter": "open the cluster (:clusters returns to this list)",
+    "esc": "clear the filter, or return to the console",
+    "n": "create a profile for a new cluster",
+    "e": "edit the cluster's profile",
+    "x": "hide the cluster until ktui exits (or set all_clusters = false)",
+    "o": "open a hidden profile, an address, the sandbox or the demo",
+    "/ s": "filter by name, environment or status; sort",
+    "r": "refresh all; retry authentication for the selected cluster",
+    "y U": "copy the list as text; toggle UTC",
+    ":": "open a cluster by name",
+}
 _UNLIMITED: Final = 1_000
 _PAGE_STEP: Final = 10
 _CLUSTERS_DRAWN_PER_S: Final = 5
@@ -54,6 +73,15 @@ _HINTS: Final = (
     ("s", "sort"), ("r", "refresh"), ("y", "copy as text"), (":", "go"), ("?", "help"), ("q", "quit"),
 )  # fmt: skip
 _ESSENTIAL_HINTS: Final = ("enter", "n", "o", "/", "r", "?", "q")
+
+
+def clusters_help() -> Notice:
+    """Build the dialog that explains the list's health symbols and keys."""
+    symbols = (
+        line(HEALTH_SYMBOLS[health], f"      {description}") for health, description in _MEANINGS.items()
+    )
+    keys = (line(TextRun(f"{key:<7}", Tone.KEY), description) for key, description in _KEYS.items())
+    return Notice("Help", "All clusters, worst first. This list is read-only.", (*symbols, (), *keys))
 
 
 @frozen

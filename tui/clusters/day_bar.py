@@ -11,7 +11,7 @@ from typing import Final
 
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.watching.day import DAY_S, MAX_GAP_S, HealthState
-from ktui.tui.clusters.glance import ClusterSummary
+from ktui.tui.clusters.summary import ClusterSummary
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import Line, TextRun, Tone
 

@@ -5,18 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from ktui.adapters.problems.model import Problem, SuggestedAction
-from ktui.tui.clusters.glance import ClusterHealth, ClusterSummary
 from ktui.tui.clusters.rows import figures
-from ktui.tui.clusters.words import LOGIN_PROMPT, last_seen
+from ktui.tui.clusters.status_text import LOGIN_PROMPT, last_seen
+from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, next_step, problem_title
 from ktui.tui.problems.lines import KeyLookup, next_step_phrase, short_effect
 from ktui.tui.problems.verdict import format_unknown_areas
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, next_step, problem_title
-from ktui.tui.text.event_words import (
-    describe_consequences,
-    describe_outcome,
-    event_group_title,
-    event_group_tone,
-)
+from ktui.tui.text.events import describe_consequences, describe_outcome, event_group_title, event_group_tone
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.panels.panel import Panel, PanelRow

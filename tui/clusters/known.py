@@ -9,7 +9,7 @@ from dataclasses import replace
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.feed import Feed
 from ktui.aliases import method_aliases
-from ktui.tui.clusters.glance import ClusterSummary
+from ktui.tui.clusters.summary import ClusterSummary
 from ktui.tui.clusters.watched import WatchedCluster
 from ktui.tui.profiles.config import Config
 from ktui.tui.profiles.profile import Profile

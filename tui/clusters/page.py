@@ -12,7 +12,7 @@ from ktui.frozen import frozen
 from ktui.tui.clusters import rows
 from ktui.tui.clusters.day_bar import LEGEND, day_bar, hour_labels
 from ktui.tui.clusters.details import cluster_panel, others_panel
-from ktui.tui.clusters.glance import ClusterHealth, ClusterSummary
+from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
 from ktui.tui.clusters.watched import PERIOD_S
 from ktui.tui.problems.lines import KeyLookup
 from ktui.tui.text.formats import counted, number

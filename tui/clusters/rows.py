@@ -9,15 +9,15 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
 from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.tui.clusters.day_bar import day_bar
-from ktui.tui.clusters.glance import GROUP_PROBLEM_KINDS, ClusterSummary
+from ktui.tui.clusters.status_text import HEALTH_SYMBOLS, status_detail, status_line
+from ktui.tui.clusters.summary import GROUP_PROBLEM_KINDS, ClusterSummary
 from ktui.tui.clusters.watched import HISTORY_MINUTES
-from ktui.tui.clusters.words import HEALTH_SYMBOLS, status_detail, status_line
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, number, rate
+from ktui.tui.text.labels import MODE_LABELS
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.text.words import MODE_LABELS
 from ktui.widgets.charts.sparklines import SparkShape, colour_sparkline, render_sparkline
 from ktui.widgets.tables.columns import PlacedColumn, lay_out
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone

@@ -20,17 +20,17 @@ from ktui.adapters.common.errors import (
     PromptRequiredError,
     WrongClusterError,
 )
-from ktui.adapters.groups.rounds import MAX_CYCLE_S, MIN_CYCLE_S
-from ktui.adapters.groups.view import NO_INTEREST, GroupInterest, GroupsSnapshot
-from ktui.adapters.groups.watcher import IDLE_STEP_S
+from ktui.adapters.groups.poller import IDLE_STEP_S
+from ktui.adapters.groups.schedule import MAX_CYCLE_S, MIN_CYCLE_S
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.feed import Feed
-from ktui.adapters.live.one_round import TOPICS
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.oneshot import TOPICS
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.watching.day import SAVE_INTERVAL_S, HealthHistory, read_health_history
 from ktui.aliases import method_aliases
-from ktui.tui.clusters.glance import (
+from ktui.tui.clusters.summary import (
     HISTORY_STATES,
     INITIAL_POLL_S,
     NEEDS_LOGIN,
@@ -39,9 +39,9 @@ from ktui.tui.clusters.glance import (
     health_from_problems,
     merge_watcher_history,
 )
-from ktui.tui.console.put_off import SnoozedProblems, default_snooze_path
-from ktui.tui.problems.words import problem_title
-from ktui.tui.profiles.opening import unattended_connection_config
+from ktui.tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.profiles.connection import unattended_connection_config
 from ktui.tui.profiles.profile import Profile
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.header import stale_age

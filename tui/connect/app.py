@@ -13,12 +13,12 @@ from textual.binding import Binding, BindingType
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster
 from ktui.tui.connect.form import ConnectForm
 from ktui.tui.connect.help import connect_help
 from ktui.tui.console.settings import ConsoleAppearance
-from ktui.tui.look.themed_app import ThemedApp
+from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal
 from ktui.widgets.forms.dialog import Dialog
 from ktui.widgets.lines.lines_panel import LinesPanel

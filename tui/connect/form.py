@@ -13,13 +13,11 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConfigError, ConnectError, ConnectStep
 from ktui.adapters.live.advice import connection_advice, with_advice
-from ktui.adapters.live.checkup import ClusterPermissionsCheck, ConnectionCheck, diagnose_cluster
 from ktui.adapters.live.detected_security import DetectedSecurity, detect_security
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, diagnose_cluster
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.tui.connect.choices import UseTarget
-from ktui.tui.connect.help import connect_help
-from ktui.tui.connect.pasted import is_plain_address, parse_connection_text
-from ktui.tui.connect.typed_cluster import (
+from ktui.tui.connect.form_values import (
     ADDRESS,
     CA_CERTIFICATE,
     CERTIFICATE,
@@ -31,6 +29,8 @@ from ktui.tui.connect.typed_cluster import (
     prefilled_fields,
     validate_connection_form,
 )
+from ktui.tui.connect.help import connect_help
+from ktui.tui.connect.pasted import is_plain_address, parse_connection_text
 from ktui.tui.profiles.writing import add_profile
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormOutcome, FormScreen

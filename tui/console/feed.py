@@ -6,10 +6,10 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
-from ktui.adapters.common.yield_to_screen import ScreenPriority
-from ktui.adapters.groups.view import GroupInterest
-from ktui.adapters.live.picture import StateCallback
-from ktui.adapters.recordings.playing import PlaybackStatus
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.state_publisher import StateCallback
+from ktui.adapters.recordings.playback_status import PlaybackStatus
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:

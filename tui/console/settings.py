@@ -9,12 +9,12 @@ from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME as SCREENS
-from ktui.tui.kinds.topics import topic_location
+from ktui.tui.resources.topics import topic_location
 from ktui.tui.tty.charset import Charset
 
 

@@ -9,20 +9,20 @@ from uuid import UUID
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.connectors.model import ConnectorsSnapshot
-from ktui.adapters.groups.view import GroupsSnapshot
-from ktui.adapters.live.picture import ClusterState
-from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.rates.keys import RateKey
-from ktui.adapters.rates.view import RatesSnapshot
-from ktui.adapters.timeline.story import TimelineSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.rates import RateRenderer, shared_scale_max
 from ktui.tui.console.feed import FeedPort, PlayerPort
-from ktui.tui.console.past import OpenedRecording
-from ktui.tui.console.put_off import SnoozedProblems, default_snooze_path
+from ktui.tui.console.recordings import OpenedRecording
 from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
 from ktui.tui.problems.verdict import health_verdict
 from ktui.tui.text.header import HeaderContext, age_line, stale_age
 from ktui.tui.text.replay import replay_line

@@ -14,11 +14,11 @@ from ktui.adapters.changes.change import Change, ConfirmKind
 from ktui.adapters.changes.groups.reset_change import ResetOffsets
 from ktui.adapters.changes.plan import ChangePlan, ChangeProgress
 from ktui.adapters.changes.registry import operation_for
-from ktui.adapters.changes.topics.several import MAX_BULK_TOPICS
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.aliases import method_aliases
-from ktui.tui.console.asking import run_on_feed
+from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_plan import READING, is_successful, outcome_lines, plan_lines, target_line
 from ktui.tui.text.sanitise import safe

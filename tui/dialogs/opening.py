@@ -12,12 +12,12 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.typed.fields import Field, FieldTimeContext, Values
-from ktui.tui.actions.command_kinds import Command
-from ktui.tui.actions.kinds import resource_type_of
-from ktui.tui.actions.selected import Selection
-from ktui.tui.dialogs.asking import run_form_flow
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, Values
+from ktui.tui.actions.command import Command
+from ktui.tui.actions.resource_types import resource_type_of
+from ktui.tui.actions.selection import Selection
 from ktui.tui.dialogs.change_form import NOTHING_OFFERED, ChangeForm, form_fields, parse_form
+from ktui.tui.dialogs.form_flow import run_form_flow
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.text.sanitise import safe
 

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from dataclasses import fields
 from typing import Any
 
+from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemSubject
-from ktui.adapters.typed.moments import iso_utc
-from ktui.tui.problems.words import shell_step
+from ktui.tui.problems.descriptions import shell_step
 
 Json = dict[str, Any]
 

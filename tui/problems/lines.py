@@ -7,8 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
-from ktui.tui.problems.standstill import summarize_outage
-from ktui.tui.problems.words import (
+from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
     describe_effect,
@@ -16,6 +15,7 @@ from ktui.tui.problems.words import (
     next_step,
     problem_title,
 )
+from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter

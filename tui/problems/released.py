@@ -5,9 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, describe_effect, next_step, problem_title
+from ktui.tui.problems.descriptions import (
+    SEVERITY_SIGN,
+    SEVERITY_TONE,
+    describe_effect,
+    next_step,
+    problem_title,
+)
 from ktui.widgets.text.cells import Line, TextRun
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
 from ktui.tui.text.formats import age, counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter

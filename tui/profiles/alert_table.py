@@ -11,8 +11,8 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.secret import Secret
-from ktui.tui.profiles.secret_values import read_secret
-from ktui.tui.profiles.values import ConfigTable
+from ktui.tui.profiles.secret_sources import read_secret
+from ktui.tui.profiles.table import ConfigTable
 
 NAME: Final = "alerts"
 _ALERTMANAGER_URL: Final = re.compile(r"https?://[^@?#\s]+/api/v2/alerts/?")

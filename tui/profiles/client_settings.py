@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any, Final
 
 from ktui.adapters.authentication.client_properties import security_from_properties
-from ktui.adapters.authentication.other_names import (
+from ktui.adapters.authentication.property_aliases import (
     FILE_PROPERTIES,
     HOST_CHECK,
     JAVA_NAMES,
@@ -18,9 +18,9 @@ from ktui.adapters.authentication.security import Security
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry
 from ktui.adapters.common.text_files import read_text
-from ktui.tui.profiles.places import find_setting_line
-from ktui.tui.profiles.secret_values import SOURCES, read_secret
-from ktui.tui.profiles.values import ConfigTable
+from ktui.tui.profiles.secret_sources import SOURCES, read_secret
+from ktui.tui.profiles.table import ConfigTable
+from ktui.tui.profiles.toml_lines import find_setting_line
 
 SECRETS: Final = frozenset({
     "sasl.password", "sasl.jaas.config", "ssl.key.password", "ssl.keystore.password", "ssl.keystore.key",

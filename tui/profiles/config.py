@@ -8,6 +8,7 @@ from __future__ import annotations
 import difflib
 import re
 import tomllib
+import unicodedata
 from collections.abc import Mapping
 from dataclasses import field, replace
 from functools import partial
@@ -20,11 +21,21 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text, typographic_quote_message
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME
-from ktui.tui.profiles.key_names import normalize_key_name
 from ktui.tui.profiles.profile import Profile, parse_profile
-from ktui.tui.profiles.secret_values import is_open_to_others
-from ktui.tui.profiles.values import ConfigTable
+from ktui.tui.profiles.secret_sources import is_open_to_others
+from ktui.tui.profiles.table import ConfigTable
 
+_MODIFIER: Final = re.compile(r"(ctrl|control|strg|c|alt|option|shift)\s*[-+]\s*(?=\S)")
+_MODIFIERS: Final = {"control": "ctrl", "strg": "ctrl", "c": "ctrl", "option": "alt"}
+_NAMES: Final = frozenset({
+    "escape", "enter", "tab", "space", "backspace", "delete", "insert", "home", "end", "pageup", "pagedown", "up",
+    "down", "left", "right", "minus", "plus", "slash", "backslash", "underscore", "at", "pound", "less_than_sign",
+    "greater_than_sign",
+    *(f"f{number}" for number in range(1, 25)),
+})  # fmt: skip
+_ALIASES: Final = {
+    "esc": "escape", "return": "enter", "del": "delete", "ins": "insert", "pgup": "pageup", "pgdn": "pagedown",
+}  # fmt: skip
 SETTINGS: Final = ("theme", "ascii", "utc", "recordings", "inline_secrets", "keys", "profiles")
 COMMAND_ALIASES: Final = {
     command.words[0]: name for name, command in BY_NAME.items() if command.words[0] != name
@@ -37,6 +48,32 @@ _DEFAULT_KEYS: Final = {
 }
 _MAX_FILE_BYTES: Final = 1 << 20
 _AT_LINE: Final = re.compile(r"at line (\d+)")
+
+
+def normalize_key_name(text: str) -> str | None:
+    """Return Textual's name for a key as the user wrote it, or None if there is no such key."""
+    key = text.strip()
+    if len(key) == 1:
+        return "comma" if key == "," else key
+    rest = re.sub(r"^\^(?=.)", "ctrl+", key.lower())
+    modifiers = []
+    while (match := _MODIFIER.match(rest)) is not None:
+        modifiers.append(_MODIFIERS.get(match[1], match[1]))
+        rest = rest[match.end() :]
+    name = _ALIASES.get(rest, rest)
+    if modifiers == ["shift"] and len(name) == 1:
+        return name.upper()
+    return (
+        "+".join([*modifiers, name]) if len(name) == 1 or name in _NAMES or _is_unicode_name(name) else None
+    )
+
+
+def _is_unicode_name(name: str) -> bool:
+    """Return whether Unicode has a character with this name, as in `question_mark`."""
+    try:
+        return bool(unicodedata.lookup(name.replace("_", " ")))
+    except KeyError:
+        return False
 
 
 @frozen

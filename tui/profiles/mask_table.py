@@ -8,8 +8,8 @@ from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule, parse_mask_path
+from ktui.tui.profiles.table import ConfigTable
 from ktui.tui.profiles.topic_patterns import parse_topic_patterns
-from ktui.tui.profiles.values import ConfigTable
 
 _PATH: Final = re.compile(r"""(?:"[^"]*"|'[^']*'|\[[^]]*\]|[^\s,;"'[])+""")
 """One path in a list that is separated by commas, semicolons or spaces."""

@@ -22,8 +22,8 @@ from ktui.tui.profiles.client_settings import parse_client_security, secret_sour
 from ktui.tui.profiles.mask_table import parse_mask_rules
 from ktui.tui.profiles.problem_table import parse_problem_limits
 from ktui.tui.profiles.schema_table import parse_schema_files
+from ktui.tui.profiles.table import ConfigTable
 from ktui.tui.profiles.topic_patterns import parse_topic_patterns
-from ktui.tui.profiles.values import ConfigTable
 
 _ADDRESS_SETTINGS: Final = ("bootstrap_servers", "bootstrap_controllers", "zookeeper")
 _FILE_SETTINGS: Final = ("command_config", "controller_command_config", "zk_config")
@@ -235,7 +235,7 @@ def _parse_via_setting(table: ConfigTable) -> str | None:
     text = table.get_string("via")
     if text is None:
         return None
-    from ktui.adapters.routes.parse import parse_via
+    from ktui.adapters.tunnels.parse import parse_via
 
     try:
         parse_via(text)

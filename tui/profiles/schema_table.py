@@ -7,8 +7,8 @@ from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_file import SchemaFile
+from ktui.tui.profiles.table import ConfigTable
 from ktui.tui.profiles.topic_patterns import parse_topic_patterns
-from ktui.tui.profiles.values import ConfigTable
 
 _MESSAGE_SEPARATOR: Final = "#"
 """The separator between a file name and the name of a Protobuf message."""

@@ -6,7 +6,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import RatePoint, RatesSnapshot
+from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 
 _ROUNDING_TOLERANCE: Final = 0.05
 """The rate below which the difference between two sums is treated as rounding error."""

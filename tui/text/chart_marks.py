@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, BROKER_UP_KINDS, EventKind
-from ktui.adapters.timeline.story import EventGroup, TimelineSnapshot
-from ktui.tui.text.event_words import event_group_title, event_group_tone
+from ktui.tui.text.events import event_group_title, event_group_tone
 from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.text.cells import Tone
 

@@ -6,7 +6,7 @@ from base64 import urlsafe_b64encode
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from ktui.adapters.typed.duration_text import UNITS, format_exact_duration
+from ktui.adapters.parsing.duration_text import UNITS, format_exact_duration
 
 UNKNOWN: Final = "?"
 DENIED: Final = "denied"

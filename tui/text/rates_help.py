@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.rates.partition_history import MAX_HISTORY_PARTITIONS
-from ktui.adapters.rates.view import RatesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.text.formats import counted, number, rate, size
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line

@@ -13,7 +13,7 @@ from collections.abc import Mapping, MutableMapping
 from typing import Any, Final, NoReturn, Protocol
 
 from ktui.adapters.common.exit_hooks import run_exit_hooks
-from ktui.adapters.common.garbage import collect_with_short_pauses
+from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 
 HANGUP_CODE: Final = 129
 INTERRUPTED_CODE: Final = 130

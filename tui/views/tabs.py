@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import Problem, Severity
-from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.problems.words import SEVERITY_TONE
+from ktui.tui.problems.descriptions import SEVERITY_TONE
 from ktui.tui.text.formats import number
 from ktui.widgets.bars.tab_bar import Tab, TabBar
 from ktui.widgets.text.cells import TextRun, Tone

@@ -15,30 +15,58 @@ from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, ReadFailure
-from ktui.adapters.groups.view import NO_INTEREST, GroupInterest
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.aliases import method_aliases
-from ktui.tui.actions.command_kinds import CommandError
+from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.resource_types import KINDS
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.faults import DEFAULT_FAILURE_LINES, read_failure_lines
 from ktui.tui.text.formats import age
+from ktui.tui.text.read_failures import DEFAULT_FAILURE_LINES, read_failure_lines
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.breadcrumbs import breadcrumb_line
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.keys import FILTER_KEY_HINTS, NO_PRIORITY_KEYS, KeyEntry
 from ktui.tui.views.messages import OffersChanged, TaskFailed
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
-from ktui.widgets.output.keys_in_order import OrderedKeysApp
+from ktui.widgets.output.ordered_keys import OrderedKeysApp
 from ktui.widgets.text.cells import Line, TextRun, Tone
-from ktui.widgets.text.fitting import cell_width
+from ktui.widgets.text.fitting import cell_width, cut_start
 
+MAX_BREADCRUMBS: Final = 4
+"""The maximum number of locations shown. A longer history is cut to its most recent entries."""
+MAX_NAME_WIDTH: Final = 30
+_RESOURCE_SCREENS: Final = frozenset(kind.page for kind in KINDS)
 CONTROLLER_DEPENDENT_READS: Final = frozenset({"reassignments"})
 """The reads that are expected to fail while the cluster has no controller."""
+
+
+def breadcrumb_line(places: Sequence[Location]) -> Line:
+    """Return the breadcrumbs for a navigation history, or an empty line if it has fewer than two locations."""
+    if len(places) < 2:
+        return ()
+    labels = [_breadcrumb_label(location) for location in places[-MAX_BREADCRUMBS:]]
+    # Avoid `Records › records`.
+    if labels[-1].lower() == labels[-2].lower() and places[-1].subject is not None:
+        labels[-1] = cut_start(safe(str(places[-1].subject)), MAX_NAME_WIDTH)
+    return (TextRun(" › ".join(["…", *labels] if len(places) > MAX_BREADCRUMBS else labels), Tone.MUTED),)
+
+
+def _breadcrumb_label(location: Location) -> str:
+    """Return a location's label: the resource name on a resource's own screen, otherwise the screen's name."""
+    if location.subject is None:
+        return SCREENS[location.screen].label
+    if location.screen in _RESOURCE_SCREENS:
+        prefix = (
+            f"{location.screen} " if isinstance(location.subject, int) else ""
+        )  # A bare ID would be unclear.
+        return prefix + cut_start(safe(str(location.subject)), MAX_NAME_WIDTH)
+    return SCREENS[location.screen].short or location.screen
 
 
 @method_aliases(

@@ -19,7 +19,7 @@ from textual.timer import Timer
 from textual.widget import Widget
 
 from ktui.widgets.charts.chart_data import ChartData
-from ktui.widgets.charts.chart_picture import ChartLine, RenderedChart, render_chart
+from ktui.widgets.charts.chart_rendering import ChartLine, RenderedChart, render_chart
 from ktui.widgets.charts.plotting import Ink
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.regions import line_regions

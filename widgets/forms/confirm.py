@@ -18,7 +18,7 @@ from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.forms.push_button import PushButton
 from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.output.keys_in_order import IMMEDIATE_KEYS, OrderedKeysApp
+from ktui.widgets.output.ordered_keys import IMMEDIATE_KEYS, OrderedKeysApp
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 MAX_STATUS_LINES = 6

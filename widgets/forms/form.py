@@ -23,9 +23,9 @@ from ktui.widgets.forms.form_fields import (
     basic_field_error,
     is_field_visible,
 )
+from ktui.widgets.forms.inputs import Choice
 from ktui.widgets.forms.line_input import LineInput, printable
 from ktui.widgets.forms.push_button import PushButton
-from ktui.widgets.forms.typed_fields import Choice
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 

@@ -15,8 +15,8 @@ from textual.message import Message
 from textual.suggester import SuggestFromList
 
 from ktui.frozen import frozen
+from ktui.widgets.forms.inputs import Choice, LinesInput
 from ktui.widgets.forms.line_input import LineInput
-from ktui.widgets.forms.typed_fields import Choice, LinesInput
 from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import TextRun, Tone, line

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ktui.adapters.acls.model import Quota
-from ktui.adapters.acls.quota_order import Entity
+from ktui.adapters.acls.quota_precedence import Entity
 from ktui.adapters.client.connections.codec import ApiKey, Fields, exchange, supports
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import raise_for_code

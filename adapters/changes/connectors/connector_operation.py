@@ -20,7 +20,7 @@ from ktui.adapters.changes.change import (
     ConfirmKind,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -30,7 +30,7 @@ from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
-from ktui.adapters.typed.fields import AnyField, Field
+from ktui.adapters.parsing.fields import AnyField, Field
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

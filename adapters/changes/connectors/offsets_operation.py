@@ -12,7 +12,7 @@ from ktui.adapters.changes.connectors.connector_operation import (
     ConnectorChange,
     ConnectorOperation,
 )
-from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -68,7 +68,10 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
         del target
         if not change.before:
             return "run `ktui connector reset-offsets` (the connector currently has no offsets)."
-        return f"restore the previous offsets: {', '.join(f'{entry.partition_text}={entry.offset_text}' for entry in change.before)}."
+        return (
+            "restore the previous offsets: "
+            f"{', '.join(f'{entry.partition_text}={entry.offset_text}' for entry in change.before)}."
+        )
 
     @abstractmethod
     def diff_lines(self, change: C) -> Iterator[str]:

@@ -8,9 +8,9 @@ from collections.abc import Callable
 from typing import Any, Final, TypeVar
 
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
-from ktui.adapters.changes.extras import best_effort, unknown_to_none
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.connectors.causes import summarize_trace
 from ktui.adapters.connectors.model import RUNNING, TRANSIENT_STATES, Connector

@@ -7,7 +7,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui.adapters.changes.extras import best_effort
+from ktui.adapters.changes.optional_reads import best_effort
 from ktui.adapters.dead_letters.differences import differing_parts
 from ktui.adapters.dead_letters.letter import DeadLetter
 from ktui.adapters.dead_letters.originals import OriginalFetcher

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui.adapters.changes.dead_letters.choice import OutgoingRecord
+from ktui.adapters.changes.dead_letters.selection import OutgoingRecord
 from ktui.adapters.client.batches.builder import BatchBuilder
 from ktui.adapters.client.producer import Producer, ProducerBatch
 from ktui.adapters.client.protocol.error_codes import ErrorCode

@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.extras import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all

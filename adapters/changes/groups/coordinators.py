@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.extras import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey
@@ -28,8 +28,8 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
     WrongClusterError,
 )
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType
-from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.reading import GroupReport, read_groups
 from ktui.adapters.groups.requests.group_offsets import hidden_topics
 from ktui.adapters.groups.requests.list_groups import list_groups

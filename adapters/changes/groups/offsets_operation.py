@@ -9,11 +9,11 @@ from typing import ClassVar, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
-from ktui.adapters.changes.endings import ChangeEvidence, Proof, acknowledged_evidence
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.groups.coordinators import change_group, format_group_partition
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.changes.sentences import refusal_error
+from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link

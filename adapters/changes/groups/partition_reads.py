@@ -9,8 +9,8 @@ from datetime import tzinfo
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.groups.coordinators import format_group_partition
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
@@ -19,11 +19,11 @@ from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import NotSupportedError, RequestError
 from ktui.adapters.common.masking import Masks
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.keys import has_schema_prefix
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
-from ktui.adapters.typed.moments import format_timestamp_ms
 
 _MAX_PREVIEWED_PARTITIONS: Final = 50
 _MAX_CHECKED_PARTITIONS: Final = 10

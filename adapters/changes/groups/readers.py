@@ -10,13 +10,13 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.topic_checks import format_count
-from ktui.adapters.changes.topics.extent import fetch_offset_ranges
+from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, Member
-from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.reading import (
     GROUPS_PER_REQUEST,
     GroupReport,

@@ -12,7 +12,7 @@ from typing import Final
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.fields import (
+from ktui.adapters.parsing.fields import (
     Field,
     FieldTimeContext,
     OneOf,
@@ -20,7 +20,7 @@ from ktui.adapters.typed.fields import (
     parse_whole_number,
     parse_zoned_timestamp,
 )
-from ktui.adapters.typed.moments import format_timestamp_ms
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.frozen import frozen
 
 _SEPARATOR: Final = re.compile(r"[\s,;]")
@@ -131,12 +131,14 @@ RESET_FIELDS: Final = (
         Field("to_latest", "latest", "Reset to the end offset of each partition.", option="--to-latest", is_flag=True),
         Field("to_time", "a time",
               "Reset to the first record at or after this time, e.g. 2026-01-31T12:00, 'yesterday 12:00' "
-              "or 2h (ago). The default time zone is UTC.", option="--to-time", metavar="TIME", read=parse_zoned_timestamp,
+              "or 2h (ago). "
+              "The default time zone is UTC.", option="--to-time", metavar="TIME", read=parse_zoned_timestamp,
               value_label="Time"),
         Field("shift_by", "shift by N records",
               "Shift the offsets by N. A negative number rewinds.", option="--shift-by",
               metavar="N", read=parse_signed_number, value_label="Records", hint="a negative number rewinds"),
-        Field("to_offset", "an offset", "Reset to this offset.", option="--to-offset", metavar="N", read=parse_whole_number,
+        Field("to_offset", "an offset", "Reset to this "
+        "offset.", option="--to-offset", metavar="N", read=parse_whole_number,
               value_label="Offset"),
         Field("from_file", "offsets from a file",
               "Reset to the offsets in a CSV file. Each line is topic,partition,offset or "

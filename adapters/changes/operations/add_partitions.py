@@ -17,13 +17,13 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.changes.spec import MAX_INT32, format_assignment, parse_assignment_field
+from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
-from ktui.adapters.changes.watch import wait_for_creation
+from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
+from ktui.adapters.changes.waiting import wait_for_creation
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -31,7 +31,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.create_partitions import create_partitions
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui.adapters.typed.fields import Field, Values, parse_whole_number
+from ktui.adapters.parsing.fields import Field, Values, parse_whole_number
 from ktui.frozen import frozen
 
 _KEY_MAPPING_WARNING = (
@@ -114,7 +114,8 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             )
         if change.count < current:
             text = (
-                f"{change.topic} was not changed: it has {format_count(current, 'partition')}, and partitions cannot be "
+                f"{change.topic} was not changed: it has {format_count(current, 'partition')}, "
+                "and partitions cannot be "
                 "removed."
             )
             raise RequestError(ErrorCode.INVALID_PARTITIONS, "INVALID_PARTITIONS", text)

@@ -18,12 +18,12 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
-from ktui.adapters.changes.extras import best_effort, unknown_to_none
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS
-from ktui.adapters.changes.sentences import broker_message_suffix, refusal_error
+from ktui.adapters.changes.refusals import broker_message_suffix, refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,
@@ -43,7 +43,7 @@ from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_config
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.typed.duration_text import format_exact_duration
+from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.frozen import frozen
 
 _RISK_WARNINGS = {

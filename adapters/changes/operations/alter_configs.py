@@ -15,7 +15,7 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence, with_message
+from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.alter_config import (
     AlterConfig,
@@ -30,9 +30,9 @@ from ktui.adapters.changes.operations.alter_config import (
 )
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.shell import format_ktui_command
-from ktui.adapters.changes.spec import parse_configs
+from ktui.adapters.changes.topic_spec import parse_configs
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, config_owners_from_field
-from ktui.adapters.changes.topics.several import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -40,7 +40,7 @@ from ktui.adapters.client.requests.alter_configs import alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.typed.fields import Values
+from ktui.adapters.parsing.fields import Values
 from ktui.frozen import frozen
 
 _SINGLE_OPERATION = AlterConfigOperation()
@@ -162,7 +162,10 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             topic.owner.name for topic, is_verified in zip(accepted, verified, strict=True) if not is_verified
         )
         done, count = sum(verified), len(change.topics)
-        text = f"Changed {count if done == count else f'{done} of {count}'} topics: {describe_applied_config_change(change.topics[0])}."
+        text = (
+            f"Changed {count if done == count else f'{done} of {count}'} topics: "
+            f"{describe_applied_config_change(change.topics[0])}."
+        )
         others = (text,) if done and unverified else ()  # "Changed 0" would say that none was.
         return ChangeEvidence(
             lost,

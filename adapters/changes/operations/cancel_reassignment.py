@@ -15,8 +15,7 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence
-from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort, unknown_to_none
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import (
     PARTITIONS,
@@ -24,6 +23,7 @@ from ktui.adapters.changes.operations.elect_leaders import (
     describe_partitions,
     partition_args,
 )
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.reassignments.move_throttle import involved_brokers
 from ktui.adapters.changes.reassignments.planner import Replicas
@@ -42,7 +42,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui.adapters.typed.fields import Field, Values
+from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
 _UNKNOWN_OUTCOME_MESSAGE = (
@@ -249,7 +249,10 @@ async def _still_reassigning(
 def _throttle_warnings(involved: Collection[int], throttles: ThrottleStatus | Unknown) -> Iterator[str]:
     """Warn that a throttle on the involved brokers stays in place after the cancellation."""
     if throttles is UNKNOWN:
-        yield f"It is unknown whether the brokers are throttled. Any throttle stays in place until you run: {CLEAR_THROTTLE_COMMAND}"
+        yield (
+            "It is unknown whether the brokers are throttled. Any throttle stays "
+            f"in place until you run: {CLEAR_THROTTLE_COMMAND}"
+        )
     elif throttled := sorted(throttles.brokers.keys() & involved):
         brokers = brokers_with_verb(throttled).capitalize()
         yield (

@@ -15,9 +15,9 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
-from ktui.adapters.changes.extras import UNKNOWN, best_effort
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (

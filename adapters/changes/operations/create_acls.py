@@ -7,9 +7,9 @@ from collections.abc import Collection, Iterator, Sequence
 from ktui.adapters.acls.hosts import supports_cidr
 from ktui.adapters.acls.model import ANY_HOST, AclEntry
 from ktui.adapters.acls.requests.acls import create_acls
-from ktui.adapters.changes.acls.idle_rules import ineffective_acl_warnings
-from ktui.adapters.changes.acls.rule_fields import acl_command_args
-from ktui.adapters.changes.acls.rules import (
+from ktui.adapters.changes.acls.acl_fields import acl_command_args
+from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
+from ktui.adapters.changes.acls.entries import (
     acl_diff_lines,
     denial_warnings,
     distinct_principals,
@@ -17,11 +17,11 @@ from ktui.adapters.changes.acls.rules import (
     kafka_acl_args,
     uncovered_resources,
 )
-from ktui.adapters.changes.acls.rules_operation import AclChange, AclChangeOperation
+from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.topic_checks import format_count

@@ -7,21 +7,21 @@ from dataclasses import replace
 from typing import Any
 
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
-from ktui.adapters.changes.connectors.configured import connector_config_proof, validate_connector_config
+from ktui.adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
 from ktui.adapters.changes.connectors.connector_operation import (
     CONNECTOR,
     ConnectorChange,
     check_worker_cluster,
 )
 from ktui.adapters.changes.connectors.running_operation import RunningOperation
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.evidence import Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.connectors.config_file import read_config, read_initial_state
 from ktui.adapters.connectors.configuration import ConfigSecrets
 from ktui.adapters.connectors.worker import NOT_FOUND
-from ktui.adapters.typed.fields import Field
+from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 

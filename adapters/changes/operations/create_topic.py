@@ -6,19 +6,19 @@ from collections.abc import Mapping
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
-from ktui.adapters.changes.endings import ChangeEvidence
-from ktui.adapters.changes.extras import best_effort, unknown_to_none
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui.adapters.changes.sentences import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
+from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
 from ktui.adapters.changes.shell import create_topic_args, format_ktui_command, topic_spec_args
-from ktui.adapters.changes.spec import (
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.changes.topic_spec import (
     CreateTopic,
     create_topic_errors,
     format_assignment,
     validate_create_topic,
 )
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.create_fields import (
     CREATE_FIELDS,
     cluster_field_errors,
@@ -33,7 +33,7 @@ from ktui.adapters.changes.topics.warnings import (
     missing_brokers,
     replica_brokers,
 )
-from ktui.adapters.changes.watch import CreationStatus, wait_for_creation
+from ktui.adapters.changes.waiting import CreationStatus, wait_for_creation
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -41,7 +41,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AuthorizationError, RequestError
-from ktui.adapters.typed.fields import Values
+from ktui.adapters.parsing.fields import Values
 
 
 class CreateTopicOperation(Operation[CreateTopic]):

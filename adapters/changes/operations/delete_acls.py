@@ -6,15 +6,15 @@ from collections.abc import Collection, Iterator, Sequence
 
 from ktui.adapters.acls.model import AclEntry, Permission
 from ktui.adapters.acls.requests.acls import delete_acls
-from ktui.adapters.changes.acls.rule_fields import acl_command_args
-from ktui.adapters.changes.acls.rules import (
+from ktui.adapters.changes.acls.acl_fields import acl_command_args
+from ktui.adapters.changes.acls.acl_operation import AclChange, AclChangeOperation
+from ktui.adapters.changes.acls.entries import (
     acl_diff_lines,
     distinct_principals,
     fetch_current_acls,
     kafka_acl_args,
     uncovered_resources,
 )
-from ktui.adapters.changes.acls.rules_operation import AclChange, AclChangeOperation
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext

@@ -15,7 +15,7 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
     CurrentGroup,
@@ -27,7 +27,7 @@ from ktui.adapters.changes.groups.coordinators import (
 )
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.sentences import refusal_error
+from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -36,7 +36,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.groups.model import GroupType
 from ktui.adapters.groups.requests.delete_groups import delete_group
-from ktui.adapters.typed.fields import Field
+from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 
@@ -85,7 +85,10 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         state = await require_group(context.admin, change.group)
         reject_active_group(state, f"{change.group} was not deleted")
         topics = _committed_topics(state)
-        summary = f"{format_count(len(state.offsets), 'offset')} on {format_count(len(topics), 'topic')} will be deleted"
+        summary = (
+            f"{format_count(len(state.offsets), 'offset')} on "
+            f"{format_count(len(topics), 'topic')} will be deleted"
+        )
         if state.unseen is not None:
             summary = f"Cannot list all the offsets that will be deleted: {state.unseen}"
         elif await may_have_hidden_offsets(context.admin, state):

@@ -27,7 +27,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.groups.requests.delete_groups import delete_offsets
-from ktui.adapters.typed.fields import Field
+from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 

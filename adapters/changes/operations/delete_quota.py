@@ -10,7 +10,7 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
-from ktui.adapters.changes.quotas.kafka_words import kafka_quota_command
+from ktui.adapters.changes.quotas.kafka_command import kafka_quota_command
 from ktui.adapters.changes.quotas.quota_fields import (
     ENTITY_FIELDS,
     entity_from_values,
@@ -30,7 +30,7 @@ from ktui.adapters.changes.quotas.quota_operation import (
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.typed.fields import Field, Values
+from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
 

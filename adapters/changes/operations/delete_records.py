@@ -16,13 +16,13 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence
-from ktui.adapters.changes.extras import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.groups.partition_reads import require_timestamps
-from ktui.adapters.changes.mistaken_moments import reject_timestamp_offset
+from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
-from ktui.adapters.changes.sentences import refusal_error
+from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
 from ktui.adapters.client.client import all_values, known_values
 from ktui.adapters.client.connections.codec import ApiKey
@@ -41,8 +41,8 @@ from ktui.adapters.common.errors import (
     NothingToDoError,
     RequestError,
 )
-from ktui.adapters.typed.fields import Field, OneOf, Values, parse_whole_number, parse_zoned_timestamp
-from ktui.adapters.typed.moments import format_timestamp_ms, future_time_warning, iso_utc
+from ktui.adapters.parsing.fields import Field, OneOf, Values, parse_whole_number, parse_zoned_timestamp
+from ktui.adapters.parsing.timestamps import format_timestamp_ms, future_time_warning, iso_utc
 from ktui.frozen import frozen
 
 _UNKNOWN_OFFSET: Final = -1
@@ -92,7 +92,8 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
                   read=parse_whole_number, value_label="Offset", hint="the first offset to keep"),
             Field("time", "a time",
                   "Delete the records before this time, e.g. 2026-01-31T12:00, 'yesterday 12:00', 7d (ago) "
-                  "or now. The default time zone is UTC.", option="--before", metavar="TIME", read=parse_zoned_timestamp,
+                  "or now. "
+                  "The default time zone is UTC.", option="--before", metavar="TIME", read=parse_zoned_timestamp,
                   value_label="Time"),
         )),
         Field("partitions", "Partitions",

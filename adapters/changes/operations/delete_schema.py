@@ -13,9 +13,9 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange
-from ktui.adapters.changes.endings import ChangeEvidence, Proof, acknowledged_evidence
-from ktui.adapters.changes.extras import UNKNOWN, best_effort
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import (
     SchemaChange,
@@ -23,6 +23,7 @@ from ktui.adapters.changes.schemas.schema_operation import (
     subject_modified_error,
 )
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
+from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.adapters.records.decoding.registry_client import RegistryEndpointError, RegistryNotFoundError
 from ktui.adapters.schemas.subjects import (
     NotInRegistryError,
@@ -31,7 +32,6 @@ from ktui.adapters.schemas.subjects import (
     call_registry,
     format_ranges,
 )
-from ktui.adapters.typed.fields import Field, parse_whole_number
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

@@ -16,27 +16,27 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence
-from ktui.adapters.changes.extras import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.groups.readers import consumer_warnings, consuming_groups_before_deletion
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
-from ktui.adapters.changes.sentences import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
+from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
 from ktui.adapters.changes.shell import format_create_command
-from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
+from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import TopicDefinition
-from ktui.adapters.changes.topics.extent import fetch_offset_ranges, total_offset_span
 from ktui.adapters.changes.topics.last_write import fetch_last_write
+from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges, total_offset_span
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
-from ktui.adapters.changes.watch import DeletionStatus, wait_for_deletion
+from ktui.adapters.changes.waiting import DeletionStatus, wait_for_deletion
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.typed.fields import Field
+from ktui.adapters.parsing.fields import Field
 
 
 class DeleteTopicOperation(Operation[DeleteTopic]):
@@ -202,6 +202,7 @@ def _error_message(change: DeleteTopic, result: ChangeResult) -> str | None:
         case c if c in (ErrorCode.TOPIC_DELETION_DISABLED, ErrorCode.INVALID_REQUEST):
             return (
                 f"{change.name} was not deleted: topic deletion is disabled on this cluster "
-                f"(delete.topic.enable=false){broker_message_suffix(result) if result.code == ErrorCode.INVALID_REQUEST else '.'}"
+                "(delete.topic.enable=false)"
+                f"{broker_message_suffix(result) if result.code == ErrorCode.INVALID_REQUEST else '.'}"
             )
     return None

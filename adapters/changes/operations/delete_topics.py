@@ -18,17 +18,17 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation, send_deletion
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
-from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topic_checks import format_count, require_topic
-from ktui.adapters.changes.topics.several import MAX_BULK_TOPICS, merged_warnings
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
-from ktui.adapters.typed.fields import Field, Values
+from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
 _SINGLE_OPERATION = DeleteTopicOperation()

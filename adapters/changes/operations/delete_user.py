@@ -25,7 +25,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.typed.fields import Field
+from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 

@@ -8,24 +8,24 @@ from typing import Any, Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
-from ktui.adapters.changes.connectors.configured import connector_config_proof, validate_connector_config
+from ktui.adapters.changes.connectors.config_checks import connector_config_proof, validate_connector_config
 from ktui.adapters.changes.connectors.connector_operation import (
     CONNECTOR,
     ConnectorChange,
     check_worker_cluster,
 )
 from ktui.adapters.changes.connectors.running_operation import RunningOperation
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.evidence import Proof
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
-from ktui.adapters.changes.spec import parse_configs
+from ktui.adapters.changes.topic_spec import parse_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.config_file import read_settings
 from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
 from ktui.adapters.connectors.worker import config_request_body
-from ktui.adapters.typed.fields import Field
+from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
 _UNKNOWN_CONFIGURATION: Final = ConnectorConfig(declared=None)

@@ -15,9 +15,9 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence, acknowledged_evidence
-from ktui.adapters.changes.extras import best_effort
+from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -30,6 +30,14 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.parsing.fields import (
+    Field,
+    FieldTimeContext,
+    parse_positive_number,
+    parse_whole_number,
+    split_lines,
+)
+from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult, line_prefix
 from ktui.adapters.records.writing.record_sizes import (
     JAVA_LIMIT,
@@ -37,14 +45,6 @@ from ktui.adapters.records.writing.record_sizes import (
     SizeLimit,
     record_size_limit,
 )
-from ktui.adapters.typed.fields import (
-    Field,
-    FieldTimeContext,
-    parse_positive_number,
-    parse_whole_number,
-    split_lines,
-)
-from ktui.adapters.typed.sizes import parse_size_bytes
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -68,7 +68,8 @@ HEADERS: Final = Field("headers", "Headers", "Add this header to every record (r
                        hint="NAME=VALUE, one per line")  # fmt: skip
 PARTITION: Final = Field("partition", "Partition",
       "Produce to this partition.  [default: chosen by key, like the Java producer]",
-                         option="--partition", metavar="P", read=parse_whole_number, hint="empty: chosen by key")  # fmt: skip
+                         option="--partition", metavar="P", read=parse_whole_number,
+                         hint="empty: chosen by key")  # fmt: skip
 _INPUT_FIELDS: Final = (
     Field("key_separator", "Separator",
           "Split each line into key and value at the first SEP (\\t for a tab). Blank lines are skipped.",

@@ -19,26 +19,26 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence, with_message
-from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
-from ktui.adapters.changes.reassignments.arrival import explain_misplaced, wait_for_reassignments
-from ktui.adapters.changes.reassignments.copies import copy_warnings
-from ktui.adapters.changes.reassignments.hidden import HiddenReplicasWarning, check_hidden_replicas
+from ktui.adapters.changes.reassignments.completion import explain_misplaced, wait_for_reassignments
+from ktui.adapters.changes.reassignments.copy_size import copy_warnings
+from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
+from ktui.adapters.changes.reassignments.hidden_replicas import HiddenReplicasWarning, check_hidden_replicas
 from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle, involved_brokers
 from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
-from ktui.adapters.changes.reassignments.replicas_now import check_replicas_unchanged, fetch_replicas
+from ktui.adapters.changes.reassignments.request import (
+    EMPTY_REASSIGNMENT_REQUEST,
+    REASSIGN_FIELDS,
+    ReassignmentRequest,
+)
 from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
     ThrottleStatus,
     fetch_throttle_status,
-)
-from ktui.adapters.changes.reassignments.wanted import (
-    EMPTY_REASSIGNMENT_REQUEST,
-    REASSIGN_FIELDS,
-    ReassignmentRequest,
 )
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
@@ -55,7 +55,7 @@ from ktui.adapters.common.errors import (
     NothingToDoError,
     RequestError,
 )
-from ktui.adapters.typed.fields import Values
+from ktui.adapters.parsing.fields import Values
 from ktui.frozen import frozen
 
 MAX_REASSIGNED_PARTITIONS: Final = 1_000
@@ -116,7 +116,8 @@ class ReassignOperation(Operation[Reassign]):
             raise ConfigError(_NOTHING_TO_REASSIGN)
         if len(change.moves) > MAX_REASSIGNED_PARTITIONS:
             raise ConfigError(
-                f"At most {MAX_REASSIGNED_PARTITIONS:,} partitions can be reassigned at once, not {len(change.moves):,}. Reassign "
+                f"At most {MAX_REASSIGNED_PARTITIONS:,} partitions can be reassigned at once, "
+                f"not {len(change.moves):,}. Reassign "
                 "a few topics at a time."
             )
         if change.throttle is not None and change.throttle < 1:
@@ -187,7 +188,8 @@ class ReassignOperation(Operation[Reassign]):
         busy = frozenset() if running is UNKNOWN else involved_brokers(running.values())
         return PlanDraft(
             replace(change, before=current),
-            request=f"AlterPartitionReassignments: {format_count(len(change.moves), 'partition')}{_throttle_suffix(change)}",
+            request="AlterPartitionReassignments: "
+            f"{format_count(len(change.moves), 'partition')}{_throttle_suffix(change)}",
             undo="While the reassignment is running, cancel it. After it completes, reassign the partitions to "
             "their previous brokers, shown to the left of the arrows.",
             facts=tuple(_plan_lines(change, current)),

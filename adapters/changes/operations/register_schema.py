@@ -10,12 +10,13 @@ from pathlib import PurePath
 from typing import Final
 
 from ktui.adapters.changes.change import DocumentedChange
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.text_files import parse_commented_json, read_text
+from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.records.decoding.schema_files import is_avro_only
 from ktui.adapters.schemas.check import CandidateSchema, check_compatibility
 from ktui.adapters.schemas.references import parse_references
@@ -26,7 +27,6 @@ from ktui.adapters.schemas.subjects import (
     SchemaVersion,
     call_registry,
 )
-from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
 _TYPE_BY_EXTENSION: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}

@@ -36,7 +36,7 @@ from ktui.adapters.changes.groups.reset_change import (
     ResetTarget,
     reset_from_file,
 )
-from ktui.adapters.changes.mistaken_moments import reject_timestamp_offset
+from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.topic_checks import format_count, require_topic
@@ -52,9 +52,9 @@ from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
 from ktui.adapters.groups.requests.group_offsets import fetch_offsets
+from ktui.adapters.parsing.fields import Values, ZonedTimestamp
+from ktui.adapters.parsing.timestamps import future_time_warning, iso_utc
 from ktui.adapters.records.record import Record
-from ktui.adapters.typed.fields import Values, ZonedTimestamp
-from ktui.adapters.typed.moments import future_time_warning, iso_utc
 from ktui.frozen import frozen
 
 _NOT_FOUND: Final = -1

@@ -7,9 +7,9 @@ from functools import partial
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
 from ktui.adapters.changes.connectors.running_operation import RunningOperation
-from ktui.adapters.changes.endings import Proof
-from ktui.adapters.changes.extras import UNKNOWN, best_effort
+from ktui.adapters.changes.evidence import Proof
 from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.common.errors import AdapterError, NothingToDoError
 from ktui.adapters.connectors.model import Connector

@@ -7,7 +7,7 @@ from typing import Final
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
 from ktui.adapters.changes.connectors.running_operation import wait_until_settled
-from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.connectors.model import PAUSED, STOPPED, TRANSIENT_STATES, Connector

@@ -20,8 +20,8 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.dead_letters import words
-from ktui.adapters.changes.dead_letters.choice import (
+from ktui.adapters.changes.dead_letters import plan_text
+from ktui.adapters.changes.dead_letters.selection import (
     DEFAULT_SEND_RATE,
     DEFAULT_TRIAL_WAIT_S,
     SendBack,
@@ -29,11 +29,11 @@ from ktui.adapters.changes.dead_letters.choice import (
     SendBackSelection,
     select_dead_letters,
 )
-from ktui.adapters.changes.dead_letters.sending import RESUME_HINT, DeadLetterSender
-from ktui.adapters.changes.endings import ChangeEvidence, acknowledged_evidence
-from ktui.adapters.changes.extras import best_effort, unknown_to_none
+from ktui.adapters.changes.dead_letters.sender import RESUME_HINT, DeadLetterSender
+from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
 from ktui.adapters.changes.groups.readers import find_consuming_groups
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.topic_checks import format_count, require_topic
 from ktui.adapters.client.connections.codec import ApiKey
@@ -57,8 +57,8 @@ from ktui.adapters.dead_letters.journal import (
     read_journal,
 )
 from ktui.adapters.dead_letters.topic_log import TopicLog
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
-from ktui.adapters.typed.fields import Field, FieldTimeContext, parse_whole_number
 
 _CAUSE_ID_PATTERN: Final = re.compile("[0-9a-f]{8}")
 _POSITION_PATTERN: Final = re.compile("([0-9]{1,9}):([0-9]{1,18})")
@@ -102,7 +102,8 @@ class SendBackOperation(Operation[SendBack]):
               metavar="N",
               read=parse_whole_number, hint="oldest first; empty: all not yet sent back"),
         Field("rate", "Rate",
-              f"Maximum records per second.  [default: {DEFAULT_SEND_RATE}]", option="--rate", metavar="N", read=parse_whole_number,
+              "Maximum records per second.  [default: "
+              f"{DEFAULT_SEND_RATE}]", option="--rate", metavar="N", read=parse_whole_number,
               first=str(DEFAULT_SEND_RATE), hint="records per second"),
         Field("to", "To", "Send to this topic instead of the source topic in the headers.", option="--to",
               metavar="TOPIC", hint="empty: each record's source topic"),
@@ -220,15 +221,15 @@ class SendBackOperation(Operation[SendBack]):
         }
         return PlanDraft(
             replace(change, choice=choice, tally=SendBackProgress(stop=change.tally.stop)),
-            request=f"Produce {words.format_letter_count(len(choice.letters))} from {change.topic}",
+            request=f"Produce {plan_text.format_letter_count(len(choice.letters))} from {change.topic}",
             undo=f"Not possible: produced records cannot be recalled. The dead letters remain in {change.topic}.",
             receiver="the partition leaders",
             facts=(
-                *words.plan_facts(change, choice),
-                *words.retry_topic_hints(choice, context.snapshot.topics),
+                *plan_text.plan_facts(change, choice),
+                *plan_text.retry_topic_hints(choice, context.snapshot.topics),
             ),
             warnings=(
-                *words.plan_warnings(change, choice, readers),
+                *plan_text.plan_warnings(change, choice, readers),
                 *faults,
                 *_missing_cause_warnings(change, choice),
             ),
@@ -330,13 +331,13 @@ def _nothing_to_send_error(
     """Return the error that explains why no dead letter can be sent."""
     if faults:
         return NoResponseError(" ".join(faults))
-    reasons = [*words.unsendable_warnings(choice), *_missing_cause_warnings(change, choice)]
+    reasons = [*plan_text.unsendable_warnings(choice), *_missing_cause_warnings(change, choice)]
     if change.only is not None and not choice.met:
         reasons = ["{} has no matching dead letter at {}:{}.".format(change.topic, *change.only)]
     if reasons:
         return _invalid_request_error(" ".join(("Nothing can be sent back.", *reasons)))
     if choice.sent_before:
-        return NothingToDoError(f"Nothing is left to send: {words.describe_already_sent(change, choice)}")
+        return NothingToDoError(f"Nothing is left to send: {plan_text.describe_already_sent(change, choice)}")
     return NothingToDoError(f"{change.topic} contains no dead letters.")
 
 
@@ -349,9 +350,9 @@ def _sent_summary(change: SendBack, due: int | None = None) -> str:
     assert change.choice is not None
     sent = change.tally.sent
     count = (
-        words.format_letter_count(sent)
+        plan_text.format_letter_count(sent)
         if due in (None, sent)
-        else f"{sent:,} of {words.format_letter_count(due or 0)}"
+        else f"{sent:,} of {plan_text.format_letter_count(due or 0)}"
     )
     return f"Sent {count} from {change.topic} back to {', '.join(sorted(change.choice.by_target))}"
 

@@ -7,7 +7,7 @@ from functools import partial
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import (
@@ -18,9 +18,9 @@ from ktui.adapters.changes.schemas.schema_operation import (
 )
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
-from ktui.adapters.schemas.rules import COMPATIBILITY_LEVELS, INHERITED, NO_COMPATIBILITY
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.adapters.schemas.compatibility_levels import COMPATIBILITY_LEVELS, INHERITED, NO_COMPATIBILITY
 from ktui.adapters.schemas.subjects import NotInRegistryError, RegistryStatusError, call_registry
-from ktui.adapters.typed.fields import Field, Values
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -28,7 +28,9 @@ from ktui.frozen import frozen
 @method_aliases(now="read_current_level")
 @frozen
 class SetCompatibility(SchemaChange):
-    """A request to set a compatibility level. `rule` is one of `COMPATIBILITY_LEVELS`, or `INHERITED` to use the global level."""
+    """A request to set a compatibility level. `rule` is one of `COMPATIBILITY_LEVELS`, or `INHERITED` to use the
+    global level.
+    """
 
     rule: str
     before: str | None = None
@@ -58,7 +60,8 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         Field("is_for_all", "For all subjects", is_flag=True, is_for_form=True,
               hint="yes: set the global compatibility level"),
         Field("rule", "Compatibility",
-              f"Set the level to one of {', '.join(COMPATIBILITY_LEVELS)}, or to {INHERITED} to use the global level.", option="--set",
+              f"Set the level to one of {', '.join(COMPATIBILITY_LEVELS)}, "
+              f"or to {INHERITED} to use the global level.", option="--set",
               metavar="LEVEL", choices=(*COMPATIBILITY_LEVELS, INHERITED), hint=f"{INHERITED}: use the global level"),
     )  # fmt: skip
     typed_again = (

@@ -15,7 +15,7 @@ from ktui.adapters.changes.connectors.offsets_operation import (
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.offsets import merge_offsets, parse_offsets, read_offsets
-from ktui.adapters.typed.fields import Field, Values
+from ktui.adapters.parsing.fields import Field, Values
 
 
 class SetConnectorOffsets(ConnectorOffsetsChange):
@@ -64,7 +64,7 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
         for entry in change.offsets:
             current = before.get(entry.partition_key)
             if not entry.is_at(current):
-                yield f"{entry.partition_text}   {'none' if current is None else current.offset_text} → {entry.told}"
+                yield f"{entry.partition_text}   {'none' if current is None else current.offset_text} → {entry.offset_text}"
 
     def body(self, change: SetConnectorOffsets) -> Secret:
         """Return the new offsets as the JSON request body."""

@@ -8,12 +8,12 @@ from typing import Final
 
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.quota_limits import BY_KEY, limits_text, quota_display_name
-from ktui.adapters.acls.quota_order import ADDRESS, USER, Entity, is_default_entity, overriding_quotas
+from ktui.adapters.acls.quota_precedence import ADDRESS, USER, Entity, is_default_entity, overriding_quotas
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
-from ktui.adapters.changes.quotas.kafka_words import kafka_quota_command
+from ktui.adapters.changes.quotas.kafka_command import kafka_quota_command
 from ktui.adapters.changes.quotas.quota_fields import (
     ENTITY_FIELDS,
     QUOTA_FIELDS,
@@ -37,7 +37,7 @@ from ktui.adapters.changes.quotas.quota_operation import (
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError, NothingToDoError
-from ktui.adapters.typed.fields import Values
+from ktui.adapters.parsing.fields import Values
 from ktui.frozen import frozen
 
 _PRINCIPAL_PREFIX: Final = "User:"

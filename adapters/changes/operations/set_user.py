@@ -28,7 +28,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.typed.fields import Field, FieldTimeContext, parse_whole_number
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
 
 MIN_ITERATIONS: Final = 4_096
@@ -81,7 +81,8 @@ class SetUserOperation(CredentialsOperation[SetUser]):
               hint="empty: unchanged, or SCRAM-SHA-512 for a new user"),
         Field("iterations", "Iterations",
               "Iteration count, from 4096 to 16384.  [default: unchanged, or 4096 for a new user]",
-              option="--iterations", metavar="N", read=parse_iterations, hint="empty: unchanged, or 4096 for a new user"),
+              option="--iterations", metavar="N", read=parse_iterations, hint="empty: unchanged, "
+              "or 4096 for a new user"),
     )  # fmt: skip
     done = "changed"
     unknown = "It is unknown whether the password of {} was set. It is safe to set it again."

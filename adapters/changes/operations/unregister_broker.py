@@ -18,11 +18,11 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import ChangeEvidence
-from ktui.adapters.changes.extras import best_effort
+from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.sentences import refusal_error
+from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -32,7 +32,7 @@ from ktui.adapters.client.requests.unregister_broker import unregister_broker
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.typed.fields import Field, parse_whole_number
+from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.frozen import frozen
 
 

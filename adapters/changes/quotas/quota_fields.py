@@ -16,9 +16,9 @@ from ktui.adapters.acls.quota_limits import (
     REQUESTS,
     QuotaType,
 )
-from ktui.adapters.acls.quota_order import ADDRESS, CLIENT, KINDS, USER, Entity
+from ktui.adapters.acls.quota_precedence import ADDRESS, CLIENT, KINDS, USER, Entity
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.fields import Field, FieldParser, FieldTimeContext, OneOf, Values, parse_byte_rate
+from ktui.adapters.parsing.fields import Field, FieldParser, FieldTimeContext, OneOf, Values, parse_byte_rate
 
 NAMED: Final = "named"
 OTHERS: Final = "default"

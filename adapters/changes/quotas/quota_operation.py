@@ -10,7 +10,7 @@ from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.acls.model import Quota, quote_if_padded
 from ktui.adapters.acls.quota_limits import BY_KEY, quota_display_name, value_text
-from ktui.adapters.acls.quota_order import (
+from ktui.adapters.acls.quota_precedence import (
     ADDRESS,
     CLIENT,
     USER,
@@ -22,11 +22,11 @@ from ktui.adapters.acls.quota_order import (
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.quotas.quota_fields import check_entity
-from ktui.adapters.changes.sentences import refusal_error
+from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError

@@ -11,15 +11,15 @@ from typing import Any, Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import ChangeSubject, SubjectKind
-from ktui.adapters.changes.extras import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.typed.duration_text import format_exact_duration
-from ktui.adapters.typed.fields import Field, OneOf, parse_whole_number, split_lines
+from ktui.adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.parsing.fields import Field, OneOf, parse_whole_number, split_lines
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -94,7 +94,8 @@ class ConfigOwner:
         return ConfigSource.BROKER_DEFAULT if self.name == ALL_BROKERS else ConfigSource.BROKER
 
 
-SETTINGS: Final = Field("sets", "Other configs", metavar="KEY=VALUE...", is_needed=True, is_many=True, split=split_lines,
+SETTINGS: Final = Field("sets", "Other "
+"configs", metavar="KEY=VALUE...", is_needed=True, is_many=True, split=split_lines,
                         hint="NAME=VALUE, one per line; ctrl+n completes")  # fmt: skip
 SETTING_FIELDS: Final = (
     SETTINGS,

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui.adapters.changes.spec import CreateTopic, parse_assignment_field, parse_configs
+from ktui.adapters.changes.topic_spec import CreateTopic, parse_assignment_field, parse_configs
 from ktui.adapters.cluster.min_isr import any_strict_min_isr
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topic_names import topic_collision_error
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.typed.durations import parse_duration_ms
-from ktui.adapters.typed.fields import Field, Values, parse_positive_number, split_lines
+from ktui.adapters.parsing.durations import parse_duration_ms
+from ktui.adapters.parsing.fields import Field, Values, parse_positive_number, split_lines
 
 BROKERS_DEFAULT: Final = "broker default"
 POLICIES: Final = (BROKERS_DEFAULT, "delete", "compact", "compact,delete")

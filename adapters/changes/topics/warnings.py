@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
-from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 

@@ -10,16 +10,16 @@ from typing import ClassVar, Final, TypeVar
 from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
-from ktui.adapters.changes.endings import ChangeEvidence, Proof
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.changes.sentences import refusal_error
+from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
-from ktui.adapters.typed.fields import Field, FieldTimeContext
+from ktui.adapters.parsing.fields import Field, FieldTimeContext
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -115,7 +115,8 @@ class CredentialsOperation(Operation[C]):
         """
         if await describe_credentials(admin, change.user) != change.before:
             text = (
-                f"{self.not_done_text(change)}: the user's credentials have changed since the plan was made. Review them "
+                f"{self.not_done_text(change)}: the user's credentials have "
+                "changed since the plan was made. Review them "
                 "and try again."
             )
             raise RequestError(0, "CHANGED_MEANWHILE", text)

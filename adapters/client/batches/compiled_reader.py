@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 from itertools import chain, islice
 from typing import Any, Final, Protocol
 
-from ktui.adapters.client.batches.oldest_lz4 import LZ4, decompress_legacy_lz4
-from ktui.adapters.client.batches.plain_records import read_plain_records
-from ktui.adapters.client.batches.walk import HEADER_BYTES, RecordBatch, parse_batches
+from ktui.adapters.client.batches.legacy_lz4 import LZ4, decompress_legacy_lz4
+from ktui.adapters.client.batches.python_reader import read_plain_records
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch, parse_batches
 from ktui.adapters.client.connections.lean_aiokafka import DefaultRecordBatch, KafkaError, LegacyRecordBatch
 from ktui.adapters.client.protocol.compression import BatchTooLargeError, decompress
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError

@@ -11,7 +11,7 @@ from ktui.adapters.authentication.security import PLAINTEXT, Security, TlsSettin
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:

@@ -16,10 +16,10 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.authentication.certificate_times import CertificateValidity, client_certificate_validity
-from ktui.adapters.authentication.cluster_logins import ClusterLoginLimiter
-from ktui.adapters.authentication.login_readings import LoginEncodingResolver
-from ktui.adapters.authentication.login_rereading import CredentialReloader
+from ktui.adapters.authentication.certificate_validity import CertificateValidity, client_certificate_validity
+from ktui.adapters.authentication.credential_reloader import CredentialReloader
+from ktui.adapters.authentication.login_encoding import LoginEncodingResolver
+from ktui.adapters.authentication.login_limiter import ClusterLoginLimiter
 from ktui.adapters.authentication.oauth import TokenRejectedError
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.authentication.tls import create_ssl_context
@@ -27,7 +27,6 @@ from ktui.adapters.authentication.token_source import create_token_source
 from ktui.adapters.client.connections import response_times as timing
 from ktui.adapters.client.connections.dial import DialProgress
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.connections.openings import SocketAttempt, SocketOpener
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.connections.reasons import (
     SASL_AUTHENTICATION_FAILED,
@@ -36,6 +35,7 @@ from ktui.adapters.client.connections.reasons import (
     describe_sasl_error,
 )
 from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.connections.socket_opener import SocketAttempt, SocketOpener
 from ktui.adapters.client.connections.transport import (
     MAX_RESPONSE_BYTES,
     TRANSPORT_ERRORS,
@@ -51,7 +51,7 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     ProtocolError,
 )
-from ktui.adapters.common.login_tries import Clock
+from ktui.adapters.common.login_backoff import Clock
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:

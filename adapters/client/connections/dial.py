@@ -12,7 +12,7 @@ from typing import Final
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.connections.resolve import ResolvedAddresses, SockAddr
 from ktui.adapters.common.errors import ConnectStep
-from ktui.adapters.routes.sockets import enable_keepalive
+from ktui.adapters.tunnels.sockets import enable_keepalive
 
 _STAGGER_S: Final = 0.25
 """The delay between connection attempts (RFC 8305, section 5)."""

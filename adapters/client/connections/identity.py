@@ -65,7 +65,9 @@ class ClusterIdentity:
         return ClusterMismatchError(str(address), found, self.cluster_id, is_expected=self.is_expected)
 
     async def verify(self, connection: Connection, deadline: float) -> None:
-        """Request the cluster id over a new connection. Raises ClusterMismatchError, or ConnectError without a response."""
+        """Request the cluster id over a new connection. Raises ClusterMismatchError, or ConnectError without a
+        response.
+        """
         address, is_broker = connection.address, ApiKey.METADATA in connection.versions
         found = await self._request_cluster_id(connection, deadline)
         if found is None:

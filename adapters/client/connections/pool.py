@@ -10,7 +10,7 @@ from types import MappingProxyType
 from typing import Final, TypeVar
 from weakref import WeakSet
 
-from ktui.adapters.authentication.certificate_times import CertificateValidity
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.authentication.security import PLAINTEXT, Security
 from ktui.adapters.client.connections.any_broker import PreferredEndpoints
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBrokerError

@@ -8,11 +8,11 @@ import string
 import time
 from collections.abc import Sequence
 
-from ktui.adapters.authentication.certificate_times import client_certificate_validity
+from ktui.adapters.authentication.certificate_validity import client_certificate_validity
 from ktui.adapters.authentication.oauth import TokenError
 from ktui.adapters.authentication.security import PasswordLogin, Security
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
-from ktui.adapters.routes.route import TunnelError
+from ktui.adapters.tunnels.tunnel import TunnelError
 
 _NOT_TLS = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNEXPECTED_MESSAGE", "HTTP_REQUEST"})
 _CLIENT_CERTIFICATE_ALERTS = (
@@ -127,7 +127,9 @@ def describe_disconnect(error: BaseException, security: Security, *, is_first: b
 
 
 def first_request_error(address: str, message: str) -> ConnectError:
-    """Return the failure of a connection's first request as a failure to connect, with the step of `describe_disconnect`."""
+    """Return the failure of a connection's first request as a failure to connect, with the step of
+    `describe_disconnect`.
+    """
     reason, sasl = message.removeprefix(f"{address}: "), f"{ConnectStep.SASL}: "
     step = ConnectStep.SASL if reason.startswith(sasl) else ConnectStep.PROTOCOL
     return ConnectError(address, step, reason.removeprefix(sasl))

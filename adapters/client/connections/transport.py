@@ -11,7 +11,7 @@ from collections.abc import Awaitable
 from functools import partial
 from typing import Any, Final, Protocol
 
-from ktui.adapters.authentication.certificate_times import CertificateValidity, parse_validity
+from ktui.adapters.authentication.certificate_validity import CertificateValidity, parse_validity
 from ktui.adapters.authentication.kerberos import KerberosAuthenticator
 from ktui.adapters.authentication.oauth import OAuthAuthenticator, TokenError
 from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
@@ -26,9 +26,9 @@ from ktui.adapters.client.connections.lean_aiokafka import (
     KafkaError,
 )
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.connections.openings import SocketOpener
 from ktui.adapters.client.connections.reasons import UnexpectedBytesError, describe_disconnect
 from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
+from ktui.adapters.client.connections.socket_opener import SocketOpener
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, ProtocolError
 from ktui.adapters.common.secret import Secret

@@ -84,7 +84,9 @@ class FetchResponse(NamedTuple):
 
 
 def version_for(offered: VersionRange | None, *, has_topic_id: bool) -> int:
-    """Return the highest Fetch version that both the node and ktui support. Raises NotSupportedError if there is none."""
+    """Return the highest Fetch version that both the node and ktui support. Raises NotSupportedError if there is
+    none.
+    """
     if offered is None:
         raise NotSupportedError("the server does not support Fetch")
     highest = HIGHEST if has_topic_id else LAST_WITH_NAMES

@@ -9,7 +9,7 @@ from typing import Final
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
-from ktui.adapters.client.requests.offsets.pieces import chunk_partitions
+from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import RequestError
 

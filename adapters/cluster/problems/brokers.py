@@ -18,7 +18,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui.adapters.cluster.problems.lacking import (
+from ktui.adapters.cluster.problems.replica_deficits import (
     DeficitCounts,
     ReplicaDeficit,
     count_deficits,
@@ -232,7 +232,9 @@ def _only_unavailable_topic(topics: TopicMap, affected: DeficitCounts) -> str | 
 
 
 def summarize_deficits(lacks: DeficitCounts) -> ProblemImpact:
-    """Return an `ProblemImpact` that counts the affected partitions by consequence, such as offline or rejecting writes."""
+    """Return an `ProblemImpact` that counts the affected partitions by consequence, such as offline or rejecting
+    writes.
+    """
     counts: Counter[str] = Counter()
     for deficit, count in lacks.items():
         counts[_effect_field(deficit)] += count

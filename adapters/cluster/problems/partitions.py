@@ -13,7 +13,7 @@ from ktui.adapters.cluster.problems.brokers import (
     DOWN_BROKER_KINDS,
     summarize_deficits,
 )
-from ktui.adapters.cluster.problems.lacking import (
+from ktui.adapters.cluster.problems.replica_deficits import (
     UNWRITABLE_CLASSES,
     DeficitCounts,
     ReplicaDeficit,

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, LogDirUsage
 from ktui.adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys, summarize_deficits
-from ktui.adapters.cluster.problems.lacking import count_deficits
+from ktui.adapters.cluster.problems.replica_deficits import count_deficits
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,

@@ -132,7 +132,8 @@ class BeyondEndEvidence:
 
 
 Evidence = (
-    StuckRecordEvidence | OpenTransactionEvidence | MemberChurnEvidence | ThroughputEvidence | NoMembersEvidence | BrokerEvidence | RebalanceEvidence | LostRecordsEvidence | BeyondEndEvidence
+    StuckRecordEvidence | OpenTransactionEvidence | MemberChurnEvidence | ThroughputEvidence
+    | NoMembersEvidence | BrokerEvidence | RebalanceEvidence | LostRecordsEvidence | BeyondEndEvidence
 )  # fmt: skip
 
 

@@ -8,9 +8,9 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Final
 
+from ktui.adapters.groups.causes.churn import WINDOW_S
 from ktui.adapters.groups.causes.facts import RECENT_COMMITS, OffsetMove, Roster
 from ktui.adapters.groups.causes.offsets import LOOKBACK_S
-from ktui.adapters.groups.causes.restless import WINDOW_S
 from ktui.adapters.groups.model import REBALANCING_STATES, GroupDescription, Member
 
 HISTORY_WINDOW_S: Final = LOOKBACK_S[0]

@@ -19,18 +19,18 @@ from ktui.adapters.cluster.partitions import Column, column, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
-from ktui.adapters.groups.causes.closer import PartitionInspector
 from ktui.adapters.groups.causes.facts import BrokerIssue, GroupFacts, OffsetMove, PartitionFacts, Roster
 from ktui.adapters.groups.causes.history import GroupPartitionHistory, MemberHistory, member_identities
+from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
+from ktui.adapters.groups.causes.inspector import PartitionInspector
 from ktui.adapters.groups.causes.offsets import PartitionBounds, fetch_bounds, fetch_past_ends
-from ktui.adapters.groups.causes.unsettled import MAX_INSPECTION_S, is_inconclusive
-from ktui.adapters.groups.ends import Parts, group_by_leader_async
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui.adapters.groups.log_offsets import Parts, group_by_leader_async
 from ktui.adapters.groups.model import GroupListing, GroupType, Member
-from ktui.adapters.groups.one_look import GroupReader, group_not_found_error
-from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.log_reading import ReadLimits, read_group_log
-from ktui.adapters.groups.past.model import GroupLog
-from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
+from ktui.adapters.groups.oneshot import GroupReader, group_not_found_error
 from ktui.adapters.groups.reading import GroupReport, read_groups
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.aliases import method_aliases

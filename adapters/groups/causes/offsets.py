@@ -9,7 +9,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.list_offsets import known_offsets
 from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.groups.causes.facts import OffsetMove
-from ktui.adapters.groups.ends import Parts
+from ktui.adapters.groups.log_offsets import Parts
 
 LOOKBACK_S: Final = (320, 160, 80, 40, 20, 10, 5)
 """The times at which past end offsets are looked up, in seconds before now."""

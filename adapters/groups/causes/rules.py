@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.groups.causes.churn import flapping_members, may_be_flapping
 from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
 from ktui.adapters.groups.causes.finding import (
     BeyondEndEvidence,
@@ -20,15 +21,14 @@ from ktui.adapters.groups.causes.finding import (
     RebalanceEvidence,
     StuckRecordEvidence,
 )
-from ktui.adapters.groups.causes.reading_rules import find_throughput_causes
-from ktui.adapters.groups.causes.restless import flapping_members, may_be_flapping
-from ktui.adapters.groups.causes.standing import (
+from ktui.adapters.groups.causes.stalls import (
     exceeds_stall_timeout,
     is_stalled,
     last_member_left_at,
     stuck_partitions,
     uses_manual_assignment,
 )
+from ktui.adapters.groups.causes.throughput_rules import find_throughput_causes
 
 REBALANCE_S: Final = 12.0
 """The duration from which a rebalance is reported. Responsive members finish one sooner."""

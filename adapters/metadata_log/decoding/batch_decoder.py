@@ -23,6 +23,7 @@ from ktui.adapters.metadata_log.decoding.partition_records import (
     read_partition_change,
     read_topic,
 )
+from ktui.adapters.metadata_log.decoding.partition_runs import PartitionRunDecoder
 from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts, TopicRecordDecoder
 from ktui.adapters.metadata_log.decoding.records import (
     LeaderElected,
@@ -32,7 +33,6 @@ from ktui.adapters.metadata_log.decoding.records import (
     TransactionMark,
     UnreadableRecord,
 )
-from ktui.adapters.metadata_log.decoding.runs import PartitionRunDecoder
 
 _FRAME_VERSION: Final = 1
 _CLOCK_CHECK_INTERVAL: Final = 64

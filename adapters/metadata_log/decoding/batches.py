@@ -88,8 +88,8 @@ def read_batch_at(data: bytes | memoryview, position: int) -> tuple[LogBatch | N
 
 
 def iter_log_batches(data: bytes | memoryview, position: int = 0) -> Iterator[LogBatch]:
-    """Yield all complete batches from a position, ignoring an incomplete last batch. Raises `CorruptLogBatchError` for a
-    corrupt batch.
+    """Yield all complete batches from a position, ignoring an incomplete last batch. Raises
+    `CorruptLogBatchError` for a corrupt batch.
     """
     while True:
         batch, position = read_batch_at(data, position)

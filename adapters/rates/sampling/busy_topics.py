@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.frames import Steps
-from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.aliases import method_aliases
 
 SMALL_CLUSTER_PARTITIONS: Final = 1_000

@@ -15,11 +15,15 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.polling.poller import Poller
 from ktui.adapters.rates.sampling.idle_topics import IdleCheckResult, IdleTopics, OffsetSample, TopicCursor
-from ktui.adapters.rates.sampling.offsets_line import LeaderOffsetsRequest, OffsetsChannel, RawOffsetsResponse
+from ktui.adapters.rates.sampling.offsets_channel import (
+    LeaderOffsetsRequest,
+    OffsetsChannel,
+    RawOffsetsResponse,
+)
 from ktui.adapters.rates.sampling.offsets_requests import build_offset_requests
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from ktui.adapters.rates.sleep import SleepDetector
-from ktui.adapters.rates.track import ENTRY_BYTES
+from ktui.adapters.rates.tracker import ENTRY_BYTES
 
 FIRST_PERIOD_S: Final = 1.0
 PERIOD_S: Final = 2.0

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.frames import Steps
-from ktui.adapters.rates.track import ENTRY_BYTES, TOPIC_BYTES, TopicRateTracker
+from ktui.adapters.rates.tracker import ENTRY_BYTES, TOPIC_BYTES, TopicRateTracker
 from ktui.aliases import method_aliases
 
 NOT_REPORTED: Final = -1

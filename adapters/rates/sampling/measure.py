@@ -19,7 +19,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.rates.keys import MeasuredRate, RateMethod
-from ktui.adapters.rates.sampling.offsets_line import (
+from ktui.adapters.rates.sampling.offsets_channel import (
     LeaderOffsetsRequest,
     OffsetsChannel,
     OffsetsLinks,

@@ -10,7 +10,7 @@ from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUES
 from ktui.adapters.cluster.partitions import partitions_by_leader
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps, StepTimer
-from ktui.adapters.rates.sampling.offsets_line import LeaderOffsetsRequest
+from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest
 
 T = TypeVar("T")
 _CLOCK_CHECK_INTERVAL: Final = 32

@@ -16,12 +16,12 @@ from ktui.adapters.common.steps import Steps, run_steps
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.meter import TrafficMeter
 from ktui.adapters.rates.sampling.busy_topics import BusyTopics
-from ktui.adapters.rates.sampling.offsets_line import OffsetsChannels
-from ktui.adapters.rates.sampling.offsets_share import STALE_LEADER, LeaderBatch, build_leader_batches
+from ktui.adapters.rates.sampling.leader_batch import STALE_LEADER, LeaderBatch, build_leader_batches
+from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannels
 from ktui.adapters.rates.sleep import SleepDetector
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.rates.store import RateStore, Tick
-from ktui.adapters.rates.track import TopicRateTracker
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.aliases import method_aliases
 
 TICK_S: Final = 1.0

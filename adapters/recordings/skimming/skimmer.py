@@ -17,10 +17,10 @@ from ktui.adapters.cluster.events import (
     VersionsInferred,
 )
 from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.recordings.derived.codec import CONNECTORS
 from ktui.adapters.recordings.documents import DerivedStep, EventsStep, Step, decode_events_step
 from ktui.adapters.recordings.frames import FrameHeader
 from ktui.adapters.recordings.payload import unpack_payload
-from ktui.adapters.recordings.shown.views import CONNECTORS
 from ktui.adapters.recordings.stored_names import STORED_NAMES
 from ktui.aliases import method_aliases
 

@@ -11,11 +11,11 @@ from ktui.adapters.common.decoded_text import NULL, DecodedText, RecordPart, Sch
 from ktui.adapters.common.masking import MASK, NO_MASKS, Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.schema_ids import PREFIX, schema_id
-from ktui.adapters.records.decoding.own_records import DECODED_INTERNAL_TOPICS, read_internal_record
+from ktui.adapters.records.decoding.internal_json import DECODED_INTERNAL_TOPICS, read_internal_record
 from ktui.adapters.records.decoding.plain import decode_prefix, read_plain
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema, SubjectSchemaId
 from ktui.adapters.records.decoding.schemas import SchemaId, SchemaRegistry, UnavailableSchema
-from ktui.adapters.records.decoding.written_by import Headers, WriterSchema, resolve_writer_schema
+from ktui.adapters.records.decoding.writer_schema import Headers, WriterSchema, resolve_writer_schema
 from ktui.adapters.records.record import Record
 from ktui.aliases import method_aliases
 
@@ -208,7 +208,7 @@ def _make_reader(schema: Schema) -> tuple[TextForm, SchemaReader] | str:
     except ImportError:
         return f"{form} {_MISSING_EXTRA}"
     try:
-        return form, module.reader_of(schema)
+        return form, module.create_reader(schema)
     except module.FAILURES as error:
         return _summarize_error(error)
 

@@ -7,10 +7,10 @@ from collections.abc import Callable
 from functools import partial
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart
+from ktui.adapters.parsing.json_fields import ABSENT, EvaluationPendingError, try_parse_json
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry, UnavailableSchema
-from ktui.adapters.records.decoding.written_by import Headers, resolve_writer_schema
-from ktui.adapters.typed.json_fields import ABSENT, EvaluationPendingError, try_parse_json
+from ktui.adapters.records.decoding.writer_schema import Headers, resolve_writer_schema
 
 
 class ValueJsonDecoder:
@@ -90,7 +90,9 @@ class _NonBlockingDecoder:
         self._decoder = Decoder(registry)
 
     def decode(self, data: bytes | None, part: RecordPart, headers: Headers) -> DecodedText | None:
-        """Decode a key or value, or return None if it has no schema. Raises `EvaluationPendingError` while the schema is loading."""
+        """Decode a key or value, or return None if it has no schema. Raises `EvaluationPendingError` while the
+        schema is loading.
+        """
         reference = (
             None if data is None else resolve_writer_schema(self._registry, data, self._topic, part, headers)
         )

@@ -17,8 +17,8 @@ from google.protobuf import descriptor_pb2, descriptor_pool, json_format, messag
 
 from ktui.adapters.common.decoded_text import SchemaReader
 from ktui.adapters.common.schema_ids import type_reference
+from ktui.adapters.records.decoding.protobuf_builtins import BUILTIN_DESCRIPTORS
 from ktui.adapters.records.decoding.protobuf_json import ProtobufJsonWriter
-from ktui.adapters.records.decoding.protobuf_known import BUILTIN_DESCRIPTORS
 from ktui.adapters.records.decoding.registry_client import Schema
 
 FAILURES = (

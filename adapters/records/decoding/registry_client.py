@@ -24,8 +24,8 @@ from uuid import UUID
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
-from ktui.adapters.routes.route import Tunnel
-from ktui.adapters.routes.web_server import JsonHttpClient, describe_http_error
+from ktui.adapters.tunnels.json_client import JsonHttpClient, describe_http_error
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

@@ -25,7 +25,7 @@ from ktui.adapters.records.decoding.registry_client import (
     SubjectSchemaId,
     parse_registry_url,
 )
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

@@ -27,7 +27,7 @@ from ktui.adapters.records.decoding.avro_logical import (
 )
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json
-from ktui.adapters.records.encoding.misfit import SchemaMismatchError, field_path, type_mismatch
+from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
 
 _BITS: Final = {"int": 31, "long": 63}
 _MAX_FLOAT: Final = 3.4028235677973366e38

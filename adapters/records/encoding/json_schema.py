@@ -19,10 +19,10 @@ from referencing.jsonschema import DRAFT7
 
 from ktui.adapters.common.decoded_text import SchemaReader
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.parsing.safe_regex import matches_schema_pattern
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.encoder import Encoder
-from ktui.adapters.records.encoding.misfit import SchemaMismatchError, field_path, type_mismatch
-from ktui.adapters.typed.expressions import matches_schema_pattern
+from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
 
 _MAX_MESSAGE_LENGTH: Final = 200
 

@@ -7,9 +7,9 @@ from typing import Any
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.exact_json import parse_json, parse_json_last_wins, restore_unchanged
-from ktui.adapters.records.decoding.written_by import detect_writer_schema
+from ktui.adapters.records.decoding.writer_schema import detect_writer_schema
 from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_from_json
-from ktui.adapters.records.encoding.misfit import SchemaMismatchError
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
 from ktui.adapters.records.record import Headers
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen

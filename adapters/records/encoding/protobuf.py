@@ -15,7 +15,7 @@ from ktui.adapters.records.decoding.protobuf import (
 )
 from ktui.adapters.records.decoding.registry_client import Schema
 from ktui.adapters.records.encoding.encoder import Encoder
-from ktui.adapters.records.encoding.misfit import SchemaMismatchError, field_path, type_mismatch
+from ktui.adapters.records.encoding.errors import SchemaMismatchError, field_path, type_mismatch
 
 _REPEATED: Final = descriptor_pb2.FieldDescriptorProto.LABEL_REPEATED
 _PARSE_ERRORS: Final = (json_format.Error, ValueError, TypeError, LookupError, AttributeError)
@@ -51,7 +51,9 @@ class _MessageBuilder:
         self._pool = pool
 
     def fill(self, message: Any, content: object) -> None:
-        """Populate a message from JSON. Raises `SchemaMismatchError` if a field is invalid or a required field is missing."""
+        """Populate a message from JSON. Raises `SchemaMismatchError` if a field is invalid or a required field is
+        missing.
+        """
         mismatch = _find_non_object(message.DESCRIPTOR, content, "")
         if mismatch is not None:
             raise mismatch

@@ -5,10 +5,11 @@ Avro, Protobuf and JSON schemas are supported.
 
 from __future__ import annotations
 
+import importlib
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cache
-from typing import Any
+from typing import Any, Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
@@ -16,6 +17,7 @@ from ktui.adapters.common.exact_json import parse_json
 from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
 from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, type_reference
 from ktui.adapters.records.decoding.registry_client import (
+    JSON,
     PROTOBUF,
     RegistryClient,
     RegistryNotFoundError,
@@ -23,13 +25,49 @@ from ktui.adapters.records.decoding.registry_client import (
     SubjectSchemaId,
 )
 from ktui.adapters.records.decoding.schema_files import read_schema
-from ktui.adapters.records.decoding.written_by import WriterSchema, guid_header
-from ktui.adapters.records.encoding.kinds import create_encoder
-from ktui.adapters.records.encoding.misfit import SchemaMismatchError
+from ktui.adapters.records.decoding.writer_schema import WriterSchema, guid_header
+from ktui.adapters.records.encoding.encoder import Encode, Encoder
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
 from ktui.adapters.records.record import Headers
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
+
+_MODULES: Final = {"AVRO": "avro", PROTOBUF: "protobuf", JSON: "json_schema"}
+
+
+def create_encoder(schema: Schema, what: str) -> Encoder:
+    """Create the encoder for an Avro, Protobuf or JSON schema.
+
+    `what` names the schema in error messages. Raises ConfigError if the schema cannot be used.
+    """
+    if schema.kind not in _MODULES:
+        raise ConfigError(f"{what}: unsupported schema type {schema.kind}")
+    try:
+        module = importlib.import_module(f"ktui.adapters.records.encoding.{_MODULES[schema.kind]}")
+    except ImportError:
+        raise ConfigError(f"{what}: encoding {schema.kind} requires kafka-ktui[registry]") from None
+    try:
+        encoder: Encoder = module.create_encoder(schema)
+    except Exception as error:  # noqa: BLE001 - each library has errors of its own for what is not a schema
+        reason = str(error).partition("\n")[0] or type(error).__name__
+        raise ConfigError(f"{what} cannot be used: {reason}") from None
+    encode_read = None if encoder.encode_read is None else _with_mismatch_errors(encoder.encode_read)
+    return encoder._replace(encode=_with_mismatch_errors(encoder.encode), encode_read=encode_read)
+
+
+def _with_mismatch_errors(encode: Encode) -> Encode:
+    """Wrap an encode function so that unpaired surrogates and excessive nesting raise `SchemaMismatchError`."""
+
+    def checked(content: object) -> bytes:
+        try:
+            return encode(content)
+        except UnicodeEncodeError:
+            raise SchemaMismatchError("", "the text contains an unpaired surrogate") from None
+        except RecursionError:
+            raise SchemaMismatchError("", "the data is nested too deeply") from None
+
+    return checked
 
 
 @method_aliases(
@@ -113,8 +151,8 @@ def fetch_latest_encoders(
     `message` selects the Protobuf message for values, which defaults to the first. `in_headers` puts schema IDs
     in headers. The subjects default to TOPIC-key and TOPIC-value.
 
-    Raises `RegistryError` if a request fails, `RegistryNotFoundError` if values have no schema, and ConfigError if a schema cannot be
-    used.
+    Raises `RegistryError` if a request fails, `RegistryNotFoundError` if values have no schema, and ConfigError
+    if a schema cannot be used.
     """
     value = _fetch_latest_encoder(registry, value_subject or f"{topic}-value", message, in_headers=in_headers)
     try:

@@ -11,14 +11,16 @@ from collections.abc import Callable, Sequence
 from dataclasses import field
 from typing import ClassVar, Final, NamedTuple, Protocol
 
+from ktui.adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
+from ktui.adapters.parsing.safe_regex import safe_search
 from ktui.adapters.records.filters.needles import encode_length, regex_needles
 from ktui.adapters.records.filters.traces import extract_traces, is_same_trace_id
-from ktui.adapters.typed.expressions import safe_search
-from ktui.adapters.typed.json_fields import ABSENT, Expression, try_parse_json
 from ktui.frozen import frozen
 
 ReadJson = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], object]
-"""A function that returns the parsed JSON of a value, given the record's headers, or ABSENT. It may raise `EvaluationPendingError`."""
+"""A function that returns the parsed JSON of a value, given the record's headers, or ABSENT. It may raise
+`EvaluationPendingError`.
+"""
 ReadText = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], str | None]
 """A function that returns the schema-decoded text of a key or value, given the record's headers, or None if it
 has no schema.
@@ -406,8 +408,10 @@ class AnyOf:
 KEY_CONDITIONS = KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition
 """The condition types that inspect only the key."""
 Condition = (
-    KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | ValueIs | ValueContains | ValueMatches | AnyContains
-    | DecodedValueCondition | HasHeader | HeaderIs | HeaderContains | HeaderMatches | InTimeRange | JsonCondition | Negation | AllOf
+    KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | ValueIs | ValueContains
+    | ValueMatches | AnyContains
+    | DecodedValueCondition | HasHeader | HeaderIs | HeaderContains | HeaderMatches | InTimeRange
+    | JsonCondition | Negation | AllOf
     | AnyOf | HasTrace
 )  # fmt: skip
 

@@ -8,6 +8,8 @@ from functools import cached_property, partial
 from typing import Final
 
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.filters.by_schema import (
     NO_TEXT_DECODERS,
     TextDecoders,
@@ -26,8 +28,6 @@ from ktui.adapters.records.filters.conditions import (
     RecordContents,
 )
 from ktui.adapters.records.record import Record
-from ktui.adapters.typed.expressions import RegexTimeoutError
-from ktui.adapters.typed.json_fields import EvaluationPendingError
 from ktui.aliases import method_aliases
 
 _MAX_ALTERNATIVES: Final = 8
@@ -156,7 +156,8 @@ class Filter:
     def holds(self, contents: RecordContents) -> bool:
         """Return whether a record satisfies all conditions, ignoring its partition.
 
-        Raises `EvaluationPendingError` if a schema is still loading, or if a regular expression is slow on a long value.
+        Raises `EvaluationPendingError` if a schema is still loading, or if a regular expression is slow on a long
+        value.
         """
         try:
             return all(condition.holds(contents) for condition in self.conditions)

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.common.schema_ids import has_schema_prefix
 from ktui.adapters.records.keys import is_text_key
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_for_key
-from ktui.adapters.records.tail_view import PartitionerEvidence
+from ktui.adapters.records.tail_snapshot import PartitionerEvidence
 from ktui.aliases import method_aliases
 
 _LIBRDKAFKA: Final = "crc32"

@@ -20,16 +20,16 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.reading.budget import prime_allocator
-from ktui.adapters.records.reading.handing_on import deliver_records
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
+from ktui.adapters.records.reading.delivery import deliver_records
 from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.placing import assign_start_offsets, reset_out_of_range
-from ktui.adapters.records.reading.reaching import adjust_starts_for_gaps
+from ktui.adapters.records.reading.positioning import assign_start_offsets, reset_out_of_range
 from ktui.adapters.records.reading.reader import FETCH_TIMEOUT_S, BrokerReader
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.sampling import KeySampler
 from ktui.adapters.records.running_tail import OnView
-from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
 from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.client.requests.fetch_wire import NOTHING
-from ktui.adapters.records.tail_view import PartitionPosition
+from ktui.adapters.records.tail_snapshot import PartitionPosition
 from ktui.aliases import method_aliases
 
 SILENCE_TIMEOUT_S: Final = 2.0

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
-from ktui.adapters.client.batches.walk import parse_batches
+from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.client.connections.frame_reader import recycle_buffer
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS, ErrorCode
@@ -22,13 +22,13 @@ from ktui.adapters.client.requests.fetch_wire import (
 )
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
 from ktui.adapters.common.steps import StepTimer
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import ScanJob, scan
-from ktui.adapters.records.reading.unread import NO_TIME
+from ktui.adapters.records.reading.undecodable import NO_TIME
 from ktui.adapters.records.tail_spec import Isolation
-from ktui.adapters.typed.expressions import RegexTimeoutError
 
 MAX_WAIT_MS: Final = 500
 FETCH_TIMEOUT_S: Final = 10.0

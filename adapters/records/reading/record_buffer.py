@@ -10,7 +10,7 @@ from typing import Final, Protocol
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.lazy_records import ChainedRecords, LazyRecords, MixedRecords
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_view import RecordWindow
+from ktui.adapters.records.tail_snapshot import RecordWindow
 
 _CHUNK_RECORDS: Final = 256
 _MIN_CHUNKS: Final = 32
@@ -39,8 +39,8 @@ class RecordReceiver(Protocol):
     def restart(self, wanted: Filter | None) -> int:
         """Refilter the retained records with a new filter, or discard them all if it is None.
 
-        Returns the number of records tested. Raises `EvaluationPendingError`, without changing anything, if the filter cannot
-        run yet.
+        Returns the number of records tested. Raises `EvaluationPendingError`, without changing anything, if the
+        filter cannot run yet.
         """
 
 

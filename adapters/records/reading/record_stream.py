@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Iterator
 from typing import Final
 
-from ktui.adapters.client.batches.walk import RecordBatch
+from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.reader import PartitionReader, RecordSet
 from ktui.adapters.common.errors import NoResponseError, ProtocolError
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter

@@ -12,12 +12,12 @@ from ktui.adapters.client.batches.compiled_reader import (
     has_schema_keys,
     iter_record_chunks,
 )
-from ktui.adapters.client.batches.walk import RecordBatch
+from ktui.adapters.client.batches.record_batch import RecordBatch
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
-from ktui.adapters.records.reading.run import TailContext
+from ktui.adapters.records.reading.context import TailContext
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

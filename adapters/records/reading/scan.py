@@ -21,15 +21,15 @@ from ktui.adapters.client.batches.compiled_reader import (
     is_intact,
     iter_record_chunks,
 )
-from ktui.adapters.client.batches.walk import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.filters.by_schema import leaf_conditions
 from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.needles import find_last
 from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.record import TimestampType
-from ktui.adapters.typed.json_fields import EvaluationPendingError
 from ktui.aliases import method_aliases
 
 _LARGE_RECORD_BYTES: Final = 2_000

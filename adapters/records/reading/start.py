@@ -17,14 +17,16 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.filters.by_schema import TextDecoders
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.reading.around import NearbyRecords
+from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.engine import TailEngine
 from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.nearby import NearbyRecords
 from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
-from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.unread import (
+from ktui.adapters.records.reading.undecodable import (
     NO_JSON,
     CachingJsonReader,
     KeyTextReader,
@@ -33,11 +35,9 @@ from ktui.adapters.records.reading.unread import (
 )
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import OnView
+from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import Start
-from ktui.adapters.records.tail_view import TailSnapshot
-from ktui.adapters.typed.expressions import RegexTimeoutError
-from ktui.adapters.typed.json_fields import EvaluationPendingError
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.schemas import SchemaRegistry

@@ -8,12 +8,12 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.records.lazy_records import MixedRecords
+from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordReceiver
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.time_order import MAX_HELD_BYTES, TimestampMerger
 from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import StopReason, TailCounts, TailProgress, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_view import StopReason, TailCounts, TailProgress, TailSnapshot, TailState
 from ktui.aliases import method_aliases
 
 _MAX_HELD_TOTAL: Final = 4 * MAX_HELD_BYTES

@@ -16,9 +16,9 @@ from typing import Final
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, ZooKeeperConnectError
-from ktui.adapters.routes.route import Tunnel, TunnelError
-from ktui.adapters.routes.sockets import enable_nodelay
-from ktui.adapters.zookeeper.connection.read_ahead import BufferedSocket
+from ktui.adapters.tunnels.sockets import enable_nodelay
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
+from ktui.adapters.zookeeper.connection.buffered_socket import BufferedSocket
 from ktui.aliases import method_aliases
 
 _STEP_ORDER: Final = list(ConnectStep)

@@ -9,7 +9,7 @@ from typing import Final
 
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
-from ktui.adapters.zookeeper.connection.port import SessionState
+from ktui.adapters.zookeeper.connection.protocol import SessionState
 from ktui.adapters.zookeeper.connection.wire import (
     NO_AUTH,
     NO_NODE,

@@ -42,12 +42,12 @@ from ktui.adapters.common.errors import (
     ZooKeeperConnectError,
 )
 from ktui.adapters.zookeeper.connection.attempts import ConnectAttempts
-from ktui.adapters.zookeeper.connection.crossing import ChangedPaths, LoopAsyncResult, resolve_future
+from ktui.adapters.zookeeper.connection.buffered_socket import BufferedSocket, SocketSelector
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
-from ktui.adapters.zookeeper.connection.port import SessionState
-from ktui.adapters.zookeeper.connection.read_ahead import BufferedSocket, SocketSelector
+from ktui.adapters.zookeeper.connection.errors import translate_zookeeper_error
+from ktui.adapters.zookeeper.connection.loop_bridge import ChangedPaths, LoopAsyncResult, resolve_future
+from ktui.adapters.zookeeper.connection.protocol import SessionState
 from ktui.adapters.zookeeper.connection.reads import ZNodeReader
-from ktui.adapters.zookeeper.connection.translate import translate_zookeeper_error
 from ktui.adapters.zookeeper.connection.wire import (
     NO_AUTH,
     NO_NODE,

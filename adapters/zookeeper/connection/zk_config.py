@@ -26,7 +26,7 @@ from ktui.adapters.common.java_properties import (
 )
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.routes.route import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl, parse_zk_sasl
 from ktui.frozen import frozen
 

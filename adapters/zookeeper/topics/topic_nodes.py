@@ -89,7 +89,9 @@ class InvalidNodeValueError(ValueError):
 
 
 def parse_replica_set(written: object) -> int:
-    """Return the ID in `replica_sets` of a JSON list of broker IDs. Raises `InvalidNodeValueError` if the list is invalid."""
+    """Return the ID in `replica_sets` of a JSON list of broker IDs. Raises `InvalidNodeValueError` if the list is
+    invalid.
+    """
     if type(written) is not list:
         raise InvalidNodeValueError("replicas that are not a list")
     try:

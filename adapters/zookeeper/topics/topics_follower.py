@@ -11,13 +11,13 @@ import contextlib
 import math
 import random
 import time
-from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Iterator, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import aclosing
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import AuthorizationError
-from ktui.adapters.common.garbage import MIN_OBJECTS_TO_FREEZE, freeze_allocations
-from ktui.adapters.zookeeper.connection.port import ZkSession
+from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocations
+from ktui.adapters.zookeeper.connection.protocol import ZkSession
 from ktui.adapters.zookeeper.connection.wire import decode_nodes
 from ktui.adapters.zookeeper.decode import (
     CLUSTER_ID,
@@ -26,14 +26,18 @@ from ktui.adapters.zookeeper.decode import (
     UnreadableNodeError,
     parse_cluster_id,
 )
-from ktui.adapters.zookeeper.fault_report import SourceReporter, summarize_unreadable
-from ktui.adapters.zookeeper.in_order import sort_incrementally
-from ktui.adapters.zookeeper.topics.changed_topics import ChangedTopics
-from ktui.adapters.zookeeper.topics.pipe import MAX_IN_FLIGHT, ReadPipeline
+from ktui.adapters.zookeeper.reporter import SourceReporter, summarize_unreadable
+from ktui.adapters.zookeeper.sorting import sort_incrementally
+from ktui.adapters.zookeeper.topics.pipeline import MAX_IN_FLIGHT, ReadPipeline
 from ktui.adapters.zookeeper.topics.topic_records import NODES_PER_REQUEST, NodesRequest
+from ktui.adapters.zookeeper.topics.topic_reporter import TopicReporter
 from ktui.adapters.zookeeper.topics.topic_store import TopicStore
-from ktui.adapters.zookeeper.topics.topic_teller import TopicReporter
+from ktui.aliases import method_aliases
 
+_TOPIC_DEPTH: Final = TOPICS.count("/") + 1
+_STATE_DEPTH: Final = _TOPIC_DEPTH + 3
+"""The number of slashes in the path of a partition state. `_TOPIC_DEPTH` is the same for a topic's znode."""
+_MAX_PARTITION_DIGITS: Final = 9
 PAUSE_FACTOR: Final = 9.0
 """The pause after each request, as a multiple of its duration. A long full read uses a tenth of a server core."""
 HURRIED_PAUSE_FACTOR: Final = 1.0
@@ -54,6 +58,54 @@ FULL_READ_INTERVAL_S: Final = 300.0
 JITTER_S: Final = 0.3
 """The longest random delay after a reconnect, so that consoles do not all reload at the same time."""
 TOPIC_BATCH_SIZE: Final = 400
+
+
+@method_aliases(note="add_path")
+class ChangedTopics:
+    """The partitions whose state has changed, by topic. An empty set means that only the topic's znode changed.
+
+    A znode is read once, however often it changes before the read.
+    """
+
+    def __init__(self) -> None:
+        self._partitions: dict[str, set[int]] = {}
+
+    def __bool__(self) -> bool:
+        return bool(self._partitions)
+
+    def add_path(self, path: str) -> bool:
+        """Record a changed path, and return whether it is a topic or partition state that must be read."""
+        slashes = path.count("/")
+        if not path.startswith(TOPICS) or slashes not in (_TOPIC_DEPTH, _STATE_DEPTH):
+            return False
+        parts = path.split("/")
+        if slashes == _TOPIC_DEPTH:
+            self._partitions.setdefault(parts[_TOPIC_DEPTH], set())
+            return True
+        if parts[-1] != "state" or not parts[-2].isdecimal() or len(parts[-2]) > _MAX_PARTITION_DIGITS:
+            return False
+        self.add(parts[_TOPIC_DEPTH], (int(parts[-2]),))
+        return True
+
+    def add(self, name: str, rows: Iterable[int]) -> None:
+        """Mark the partitions `rows` of a topic as needing a read."""
+        self._partitions.setdefault(name, set()).update(rows)
+
+    def drop(self, name: str, rows: Iterable[int]) -> None:
+        """Unmark a topic's znode and the partitions `rows`, because they are being read."""
+        if name in self._partitions:
+            self._partitions[name].difference_update(rows)
+            if not self._partitions[name]:
+                del self._partitions[name]
+
+    def take(self, most_nodes: int) -> dict[str, set[int]]:
+        """Remove and return the oldest changes, covering about `most_nodes` znodes."""
+        batch: dict[str, set[int]] = {}
+        while self._partitions and most_nodes > 0:
+            name = next(iter(self._partitions))
+            batch[name] = self._partitions.pop(name)
+            most_nodes -= len(batch[name]) + 1
+        return batch
 
 
 class TopicsFollower:

@@ -7,7 +7,7 @@ import pytest
 from ktui.adapters.acls.evaluate import AccessDecision, evaluate_access
 from ktui.adapters.acls.hosts import cluster_supports_cidr, host_matches
 from ktui.adapters.acls.model import Permission, ResourceKind
-from ktui.adapters.changes.acls.idle_rules import ineffective_acl_warnings
+from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
 from ktui.tui.cli.acls.reading import verdict_document

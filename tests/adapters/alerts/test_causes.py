@@ -24,11 +24,11 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
-from ktui.adapters.live.picture import ClusterState
-from ktui.adapters.live.problems import ProblemDetector
-from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, up
 from tests.tui import builders
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, without_broker_2

@@ -18,9 +18,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.alerts import courier, receivers
-from ktui.adapters.alerts.book import AlertTracker
-from ktui.adapters.alerts.courier import AlertSender
+from ktui.adapters.alerts import receivers, sender
 from ktui.adapters.alerts.model import Alert, Sighting
 from ktui.adapters.alerts.receivers import (
     AlertDeliveryError,
@@ -29,8 +27,10 @@ from ktui.adapters.alerts.receivers import (
     Receiver,
     WebReceiver,
 )
+from ktui.adapters.alerts.sender import AlertSender
+from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.login_tries import LoginBackoff
+from ktui.adapters.common.login_backoff import LoginBackoff
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
 from tests.support.network.strangers import closed_port
@@ -188,7 +188,7 @@ async def test_an_alertmanager_is_sent_firing_and_resolved_alerts_again(
     await brings.deliver()
     course.wrong("a")
     await brings.deliver()
-    monkeypatch.setattr(courier, "REPEAT_S", 0.0)
+    monkeypatch.setattr(sender, "REPEAT_S", 0.0)
     await brings.deliver()
     lasts = [
         {
@@ -209,7 +209,7 @@ async def test_a_resolved_alert_is_repeated_for_five_minutes_even_across_a_resta
     posts = []
     for now in (BEGIN + 3_600, BEGIN + 3_890, BEGIN + 3_910):
         monkeypatch.setattr(
-            courier, "time", SimpleNamespace(time=partial(float, now), monotonic=time.monotonic)
+            sender, "time", SimpleNamespace(time=partial(float, now), monotonic=time.monotonic)
         )
         course.book.prune_delivered([receiver.id], now)
         await course.deliver(receiver)
@@ -282,7 +282,7 @@ async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other(
 ) -> None:
     course, receiver = Course(), Picky(error)
     receiver.may_end.set()
-    course.wrong(*(f"bad-{number}" for number in range(courier.MAX_REJECTIONS_PER_ROUND + 1)), "good")
+    course.wrong(*(f"bad-{number}" for number in range(sender.MAX_REJECTIONS_PER_ROUND + 1)), "good")
     brings = AlertSender(receiver, course.book, lambda: None, lambda _: None)
     for _ in range(2):
         with pytest.raises(error):
@@ -293,7 +293,7 @@ async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other(
 async def test_what_is_on_its_way_when_the_watcher_ends_is_not_told_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(courier, "SHUTDOWN_WAIT_S", PROCESS_PATIENCE_S)
+    monkeypatch.setattr(sender, "SHUTDOWN_WAIT_S", PROCESS_PATIENCE_S)
     course, receiver = Course(), Picky()
     course.wrong("a")
     sending = asyncio.create_task(course.deliver(receiver))

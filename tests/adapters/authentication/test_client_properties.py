@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication import client_login
+from ktui.adapters.authentication import client_properties
 from ktui.adapters.authentication.client_properties import parse_security, read_security
 from ktui.adapters.authentication.security import (
     PLAINTEXT,
@@ -233,11 +233,11 @@ KERBEROS = (
 
 
 def test_a_login_by_kerberos(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(client_login, "find_spec", lambda _: True)
+    monkeypatch.setattr(client_properties, "find_spec", lambda _: True)
     login = read(*KERBEROS, "sasl.kerberos.service.name=kafka").login
     assert login == KerberosLogin("kafka", keytab="/k", principal="a@R")
     assert "sasl.kerberos.service.name: required" in complaint(*KERBEROS)
-    monkeypatch.setattr(client_login, "find_spec", lambda _: None)
+    monkeypatch.setattr(client_properties, "find_spec", lambda _: None)
     assert "install 'kafka-ktui[kerberos]'" in complaint(*KERBEROS)
 
 

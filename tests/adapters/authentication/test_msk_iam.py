@@ -13,7 +13,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.authentication import client_login, msk_iam
+from ktui.adapters.authentication import client_properties, msk_iam
 from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import AwsLogin
 from ktui.adapters.client.connections.connection import ConnectionOpener
@@ -138,6 +138,6 @@ def test_options_of_the_login_module() -> None:
 
 
 def test_without_the_extra_it_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(client_login, "find_spec", lambda _: None)
+    monkeypatch.setattr(client_properties, "find_spec", lambda _: None)
     with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[msk-iam\]'"):
         parse_security(AS_JAVA, "x")

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.fake_admin import FakeAdmin
 

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass, replace
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.dead_letters.choice import SendBack
+from ktui.adapters.changes.dead_letters.selection import SendBack
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
@@ -39,7 +39,7 @@ from ktui.adapters.changes.operations.set_quota import SetQuota
 from ktui.adapters.changes.operations.set_user import SetUser
 from ktui.adapters.changes.operations.stop_connector import StopConnector
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
-from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.secret import Secret

@@ -9,13 +9,13 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.change import Change, ConfirmKind, SubjectKind
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.operation import Operation
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME, operation_for
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AuthorizationError, GuardError

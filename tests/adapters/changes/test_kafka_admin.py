@@ -11,7 +11,7 @@ from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.groups import coordinators as groups
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
-from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client import client
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey

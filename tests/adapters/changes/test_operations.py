@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
@@ -18,13 +19,12 @@ from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
 from ktui.adapters.changes.registry import operation_for
-from ktui.adapters.changes.spec import DeleteTopic
+from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode

@@ -7,11 +7,11 @@ import pytest
 
 from ktui.adapters.changes.admin import ClusterInfo
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangePaths
 from ktui.adapters.changes.operations.reassign import Reassign
-from ktui.adapters.changes.operator import ChangePaths
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
 from ktui.adapters.changes.registry import operation_for
-from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
     AuthorizationError,

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.changes.topic_checks import check_topic_unchanged
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin

@@ -33,23 +33,23 @@ from ktui.adapters.dead_letters.journal import (
 )
 from ktui.adapters.dead_letters.letter import parse_dead_letter
 from ktui.adapters.dead_letters.originals import OriginalFetcher
-from ktui.adapters.groups.causes.closer import PartitionInspector
 from ktui.adapters.groups.causes.facts import PartitionFacts
+from ktui.adapters.groups.causes.inspector import PartitionInspector
+from ktui.adapters.groups.history.log_reader import read_group_log
 from ktui.adapters.groups.model import PartitionOffset
-from ktui.adapters.groups.past.log_reading import read_group_log
 from ktui.adapters.groups.unread import read_first_records
-from ktui.adapters.records.again.neighbours import fetch_full_record
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
 from ktui.adapters.records.reading.newest import fetch_recent_records
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.placing import assign_start_offsets
-from ktui.adapters.records.reading.reaching import adjust_starts_for_gaps
+from ktui.adapters.records.reading.positioning import assign_start_offsets
 from ktui.adapters.records.reading.record_buffer import RecordQueue
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.sampling import KeySampler
 from ktui.adapters.records.reading.start import create_topic_lookup, stream_tail
 from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.resend.lookups import fetch_full_record
 from ktui.adapters.records.search.start import open_search
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Earliest, LastRecords

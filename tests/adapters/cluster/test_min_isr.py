@@ -18,7 +18,7 @@ from ktui.adapters.cluster.model import Controller
 from ktui.adapters.cluster.partitions import build_table
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.live.reducer import TimelineReducer
-from ktui.tui.cli.cluster.status import health_exit_code
+from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_json import count_unhealthy_partitions, unhealthy_partitions
 from ktui.tui.cli.exits import ExitCode
 from tests.adapters.cluster.clusters import broker, partition, stamp, state

@@ -13,10 +13,10 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.placing import assign_start_offsets
+from ktui.adapters.records.reading.positioning import assign_start_offsets
 from ktui.adapters.records.reading.record_buffer import RecordQueue
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.start import create_topic_lookup
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import LastRecords

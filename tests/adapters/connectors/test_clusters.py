@@ -21,8 +21,8 @@ from ktui.adapters.connectors.clusters import (
     worker_at,
 )
 from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.connectors.poller import ConnectorPollerGroup, WorkerGrouping, merge_connector_snapshots
 from ktui.adapters.connectors.problems import are_connectors_known
-from ktui.adapters.connectors.watch import ConnectorPollerGroup, WorkerGrouping, merge_connector_snapshots
 from tests.adapters.connectors.stub_worker import StubWorker
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"

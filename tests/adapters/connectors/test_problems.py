@@ -19,7 +19,7 @@ from ktui.adapters.connectors.problems import (
     connector_problems,
     problem_keys_by_group,
 )
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 
 NOW = 1_000.0

@@ -11,8 +11,8 @@ from ktui.adapters.changes.groups.partition_reads import summarize_record
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
-from ktui.adapters.records.again.opening import create_resend_draft
 from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.resend.loader import create_resend_draft
 from ktui.tui.cli.records import tail_text
 from ktui.tui.exports import record_json
 from tests.support.clients.dead_letters import connect_headers, quarkus_headers, spring_headers

@@ -14,20 +14,20 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups import group_lists
-from ktui.adapters.groups import watcher as watch_module
-from ktui.adapters.groups.one_look import GroupReader
-from ktui.adapters.groups.past.history import GroupHistory
-from ktui.adapters.groups.past.model import GroupLog
-from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
-from ktui.adapters.groups.view import GroupInterest
-from ktui.adapters.live.picture import ClusterState
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.groups import poller as watch_module
+from ktui.adapters.groups.history.lag import GroupHistory
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.cli.groups import history, reading
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
-from tests.adapters.groups.test_watcher import until, watching
+from tests.adapters.groups.test_poller import until, watching
 from tests.tui.builders import NOW, partition, small, topic
 from tests.tui.made_up_groups import listed, view
 

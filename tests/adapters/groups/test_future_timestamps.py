@@ -6,8 +6,8 @@ import pytest
 
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.causes.finding import LagCause
+from ktui.adapters.groups.causes.inconclusive import is_inconclusive
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from ktui.adapters.groups.causes.unsettled import is_inconclusive
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.cells.lag_cells import time_lag_cell

@@ -8,10 +8,10 @@ import pytest
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.group_lists import MISSING_GROUP_TIMEOUT_S
 from ktui.adapters.groups.model import Committed, GroupListing, GroupType
 from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.store import GroupStore
 
 FAULT = ReadFailure("list of groups", "broker 2", "did not answer", 1.0)
 FAULT_OF_1 = ReadFailure("list of groups", "broker 1", "did not answer", 1.0)

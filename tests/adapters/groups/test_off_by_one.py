@@ -8,16 +8,16 @@ import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.groups import book, lag
+from ktui.adapters.groups import lag, store
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.causes.finding import LagCause
 from ktui.adapters.groups.causes.rules import diagnose_lag
+from ktui.adapters.groups.history.commit_patterns import CommitPattern, GroupCommitPatterns
 from ktui.adapters.groups.model import Committed, GroupDescription, Member
-from ktui.adapters.groups.past.habits import CommitPattern, GroupCommitPatterns
 from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.groups.unread import FirstRecord
-from ktui.tui.views.causes.words import no_cause_message
+from ktui.tui.views.causes.explanations import no_cause_message
 from tests.adapters.groups.causes import made_facts
 from tests.adapters.groups.watched_group import Clock
 
@@ -31,9 +31,9 @@ class Group:
 
     def __init__(self, patch: pytest.MonkeyPatch) -> None:
         self.clock = Clock()
-        patch.setattr(book, "time", self.clock)
+        patch.setattr(store, "time", self.clock)
         patch.setattr(lag, "time", self.clock)
-        self.store, self._rules = book.GroupStore(), GroupProblems()
+        self.store, self._rules = store.GroupStore(), GroupProblems()
         self._written: dict[tuple[int, int], float] = {}
         self.ever: set[tuple[str, str]] = set()
 

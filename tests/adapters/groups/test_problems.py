@@ -20,8 +20,8 @@ from ktui.adapters.groups.model import (
     Stall,
 )
 from ktui.adapters.groups.problems import GroupProblems
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.groups.book import GroupStore
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
-from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.reading import read_groups
+from ktui.adapters.groups.store import GroupStore
 from tests.adapters.changes.answering_link import AnsweringLink
 
 HIDDEN = 29

@@ -10,22 +10,22 @@ import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.groups.attendance import membership_times
-from ktui.adapters.groups.book import GroupStore
-from ktui.adapters.groups.model import Committed, GroupDescription, GroupDetail, LagStatus
-from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.habits import (
+from ktui.adapters.groups.history.commit_patterns import (
     MAX_STOPPED_GROUPS,
     CommitPatternQueue,
     GroupCommitPatterns,
     last_active,
 )
-from ktui.adapters.groups.past.model import GroupLog
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.membership import membership_times
+from ktui.adapters.groups.model import Committed, GroupDescription, GroupDetail, LagStatus
 from ktui.adapters.groups.reading import GroupReport
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import ProblemKind, Severity
-from ktui.tui.problems.words import problem_title
+from ktui.tui.problems.descriptions import problem_title
 from tests.adapters.groups.test_problems import NOW, detail, found, part, view
 from tests.adapters.groups.watched_group import WatchedGroup, end_at
 

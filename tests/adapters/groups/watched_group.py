@@ -11,10 +11,16 @@ import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import run_steps_sync
-from ktui.adapters.groups import book as book_module
 from ktui.adapters.groups import lag as lag_module
-from ktui.adapters.groups.book import GroupStore
-from ktui.adapters.groups.judgement import may_be_stuck, needs_record_timestamps
+from ktui.adapters.groups import store as book_module
+from ktui.adapters.groups.health import may_be_stuck, needs_record_timestamps
+from ktui.adapters.groups.history.commit_patterns import (
+    CommitPatternQueue,
+    GroupCommitPatterns,
+    commit_patterns_by_partition,
+)
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.model import (
     Committed,
     GroupDescription,
@@ -23,16 +29,10 @@ from ktui.adapters.groups.model import (
     GroupType,
     Member,
 )
-from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.habits import (
-    CommitPatternQueue,
-    GroupCommitPatterns,
-    commit_patterns_by_partition,
-)
-from ktui.adapters.groups.past.model import GroupLog
 from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.reading import GroupReport
-from ktui.adapters.groups.rounds import MIN_CYCLE_S, PRIORITY_CYCLE_S
+from ktui.adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S
+from ktui.adapters.groups.store import GroupStore
 from ktui.adapters.groups.unread import FirstRecord
 from ktui.adapters.problems.model import Problem
 

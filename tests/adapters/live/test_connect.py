@@ -14,9 +14,9 @@ from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent, TopicsReplaced
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import WrongClusterError
-from ktui.adapters.live import picture
+from ktui.adapters.live import state_publisher
 from ktui.adapters.live.connect import make_cluster
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.cluster.clusters import broker, stamp
@@ -116,7 +116,7 @@ async def test_what_was_lost_by_an_error_of_ours_is_told_once_more(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Sources tell only what changes: a partition would keep its old leader on the screen."""
-    monkeypatch.setattr(picture, "RESYNC_DELAY_S", 0.0)
+    monkeypatch.setattr(state_publisher, "RESYNC_DELAY_S", 0.0)
     with Foreign() as brokers, caplog.at_level(logging.CRITICAL):
         async with open_cluster(target(str(brokers.address))) as cluster:
             reducer = cluster._publisher.reducer

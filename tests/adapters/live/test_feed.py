@@ -10,10 +10,10 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.feed import Feed
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.state_publisher import ClusterState
 
 
 @pytest.fixture

@@ -10,14 +10,14 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import GuardError, WrongClusterError
 from ktui.adapters.live import connect
-from ktui.adapters.live.checkup import ConnectionCheck, diagnose_cluster
 from ktui.adapters.live.connect import make_cluster
-from ktui.adapters.live.one_round import open_cluster
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.diagnostics import ConnectionCheck, diagnose_cluster
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling import brokers, mismatches
 from ktui.adapters.problems.model import Severity
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign

@@ -10,7 +10,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.metadata_log import controllers as module
 from ktui.adapters.metadata_log.controllers import ControllerDirectory
-from ktui.adapters.polling.configured import ConfiguredControllers
+from ktui.adapters.polling.configured_controllers import ConfiguredControllers
 from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import state as poll_state
 

@@ -12,7 +12,7 @@ from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, T
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectError, RequestError
 from ktui.adapters.metadata_log.controllers import ControllerDirectory, parse_voters
 from ktui.adapters.metadata_log.follower import LogFollower
-from ktui.adapters.metadata_log.leading import QuorumLeaderClient
+from ktui.adapters.metadata_log.leader_client import QuorumLeaderClient
 from tests.adapters.metadata_log.plain_log import Record, batch_bytes, batch_of
 from tests.adapters.metadata_log.quorum import ADDRESSES, Quorum
 from tests.adapters.metadata_log.test_image import change, partition, topic

@@ -11,7 +11,7 @@ import pytest
 
 from ktui.adapters.cluster.events import SourceName, Stamp, TopicsReplaced, TopicState
 from ktui.adapters.cluster.partitions import differing_rows, unpack_changed_rows
-from ktui.adapters.cluster.topics_of_source import SourceTopics
+from ktui.adapters.cluster.source_topics import SourceTopics
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.metadata_log.decoding.batches import iter_log_batches
 from ktui.adapters.metadata_log.image import MetadataImage

@@ -19,16 +19,16 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.groups.ends import LeaderRanges
+from ktui.adapters.groups.log_offsets import LeaderRanges
 from ktui.adapters.groups.model import GroupDetail, GroupType
 from ktui.adapters.live.connect import make_cluster
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.metrics.exporter import MetricsExporter, build_metrics_page
-from ktui.adapters.metrics.packed import compress_piece, join_as_gzip
+from ktui.adapters.metrics.gzip_pieces import compress_piece, join_as_gzip
 from ktui.adapters.metrics.server import MetricsServer
 from ktui.adapters.metrics.text import MetricsPage, compress_page, response_pieces
-from ktui.adapters.watching.health import WatcherHealth
-from ktui.tui.cli.watch.running import parse_listen_address
+from ktui.adapters.watching.watcher import WatcherHealth
+from ktui.tui.cli.watch.runner import parse_listen_address
 from tests.support.programs.watch_process import HOST, samples
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.made_up_groups import READER, detail, listed, part, view

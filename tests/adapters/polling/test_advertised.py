@@ -10,10 +10,10 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.live.one_round import open_cluster
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling.advertised import AdvertisedPoller
-from ktui.tui.clusters.glance import ClusterHealth
+from ktui.tui.clusters.summary import ClusterHealth
 from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
 from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing

@@ -12,8 +12,8 @@ from ktui.adapters.client.requests.describe_cluster import ClusterDescription, D
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConnectError, ConnectStep
-from ktui.adapters.live import broker_source as module
-from ktui.adapters.live.broker_source import PollSource
+from ktui.adapters.live import poll_source as module
+from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.polling import brokers, mode_and_log_dirs
 from tests.adapters.polling.poll_states import NowherePool, Told
 

@@ -19,7 +19,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     RequestError,
 )
-from ktui.adapters.polling import configured
+from ktui.adapters.polling import configured_controllers
 from ktui.adapters.polling import controller as module
 from ktui.adapters.polling.controller import ControllerPoller
 from tests.adapters.polling.poll_states import NowhereLink, Told, state
@@ -43,7 +43,7 @@ class Voices:
         self.settings: dict[str, ConfigValue] = {}
         """Of every broker."""
         monkeypatch.setattr(module, "describe_quorum", self._describe)
-        monkeypatch.setattr(configured, "describe_broker_configs", self._describe_settings)
+        monkeypatch.setattr(configured_controllers, "describe_broker_configs", self._describe_settings)
         monkeypatch.setattr(module, "ROUND_S", 0.05)
         monkeypatch.setattr(module, "UNKNOWN_AFTER_S", 0.0)
 

@@ -20,7 +20,7 @@ from ktui.adapters.common.errors import (
     TunnelConnectError,
 )
 from ktui.adapters.polling import each_controller as module
-from ktui.adapters.polling.configured import ConfiguredControllers
+from ktui.adapters.polling.configured_controllers import ConfiguredControllers
 from ktui.adapters.polling.each_controller import (
     EachControllerPoller,
     is_node_responding,

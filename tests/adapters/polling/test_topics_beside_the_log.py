@@ -12,7 +12,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import SourceName, SourceState, TopicsReplaced
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.live.broker_source import PollSource
+from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.log_coverage import LogState

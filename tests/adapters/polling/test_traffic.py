@@ -17,7 +17,7 @@ from kio.static.primitive import i32, i32Timedelta
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.live.broker_source import PollSource
+from ktui.adapters.live.poll_source import PollSource
 from ktui.adapters.polling.poller import BURST_WINDOW_S
 from tests.adapters.client.connections.stub import Asked, Stub, running
 from tests.adapters.client.requests.metadata.answers import answer, topic

@@ -8,7 +8,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.live.connect import make_cluster
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from tests.tui.builders import NOW, broker, kraft, partition, topic

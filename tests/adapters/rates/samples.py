@@ -7,9 +7,9 @@ from typing import Final
 
 from ktui.adapters.cluster.partitions import build_table
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.rates.store import RateStore, Tick
-from ktui.adapters.rates.track import TopicRateTracker
-from ktui.adapters.rates.view import RatesSnapshot
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.cluster.clusters import partition
 
 EPOCH: Final = 1_700_000_000.0

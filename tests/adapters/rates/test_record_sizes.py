@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import pytest
 
 from ktui.adapters.rates.record_sizes import RecordSizes
-from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.samples import topic
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.live.reducer import TimelineReducer
-from ktui.adapters.rates.view import RatesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.recorder import Recorder
 from ktui.adapters.recordings.writer import RecordingFile, RecordingStore

@@ -52,7 +52,8 @@ def test_its_timeline_tells_the_story(player: Player) -> None:
     for story in player.timeline():
         kinds.update(story.counts)
     for kind in (
-        EventKind.TOPIC_CREATED, EventKind.BROKER_FENCED, EventKind.CONTROLLER_MOVED, EventKind.LEADER_MOVED, EventKind.LEADER_LOST,
+        EventKind.TOPIC_CREATED, EventKind.BROKER_FENCED, EventKind.CONTROLLER_MOVED, EventKind.LEADER_MOVED,
+        EventKind.LEADER_LOST,
         EventKind.ISR_SHRANK, EventKind.ISR_EXPANDED, EventKind.BROKER_UNFENCED,
     ):  # fmt: skip
         assert kinds[kind] > 0, kind

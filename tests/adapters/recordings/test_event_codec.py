@@ -11,8 +11,8 @@ from ktui.adapters.cluster.events import SENSITIVE, ClusterEvent, ConfigsChanged
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.recordings.event_codec import decode_event, encode_event
+from ktui.adapters.recordings.json_codec import codec_for, to_plain
 from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
-from ktui.adapters.recordings.plain import codec_for, to_plain
 from ktui.adapters.recordings.stored_names import EVENT_CLASSES
 from ktui.adapters.recordings.tables import from_portable, to_portable
 from tests.adapters.cluster.clusters import partition, stamp, state, table

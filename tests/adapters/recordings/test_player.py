@@ -17,7 +17,7 @@ from ktui.adapters.cluster.model import Quorum
 from ktui.adapters.recordings.documents import ChapterState, SourceHealth
 from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
-from ktui.adapters.timeline.story import TimelineSnapshot
+from ktui.adapters.timeline.event_group import TimelineSnapshot
 from tests.adapters.cluster.clusters import broker, partition
 from tests.adapters.cluster.histories import BEGAN, picture
 from tests.adapters.recordings.studio import Studio

@@ -10,8 +10,8 @@ from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.rates.exact import BrokerCounters
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.slots import SeriesSnapshot
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.recordings.payload import Blobs, pack_payload, unpack_payload
 from ktui.adapters.recordings.rates_codec import (
     apply_rates_delta,

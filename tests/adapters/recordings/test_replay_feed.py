@@ -10,8 +10,8 @@ import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import NoResponseError, ProtocolError
-from ktui.adapters.live.picture import ClusterState
-from ktui.adapters.rates.view import EMPTY_RATES
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.replay_feed import MAX_SPEED, ReplayFeed

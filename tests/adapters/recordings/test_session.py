@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.live.picture import StatePublisher
+from ktui.adapters.live.state_publisher import StatePublisher
+from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.adapters.rates.store import RateStore
-from ktui.adapters.rates.view import EMPTY_RATES
 from ktui.adapters.recordings.recorder import Recorder
 from ktui.adapters.recordings.session import RecordingSession
 from ktui.adapters.recordings.writer import RecordingFile

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters import recordings
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.recordings.documents import (
     CatchUpStep,
     ChapterState,

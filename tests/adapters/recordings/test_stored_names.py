@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import get_args, get_type_hints
 
 from ktui.adapters.cluster.events import ClusterEvent
-from ktui.adapters.cluster.reducer_memory import ReducerCheckpoint
+from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.rates.exact import BrokerRates
+from ktui.adapters.recordings.derived.codec import _ConnectorsHeader, _GroupsHeader, _ProblemsHeader
 from ktui.adapters.recordings.documents import SourceHealth
-from ktui.adapters.recordings.shown.views import _ConnectorsHeader, _GroupsHeader, _ProblemsHeader
 from ktui.adapters.recordings.stored_names import EVENT_CLASSES, NEVER_WRITTEN, STORED_NAMES
 
 PINNED = Path(__file__).with_name("stored_schema.json")

@@ -17,8 +17,8 @@ from ktui.adapters.records.filters.conditions import (
     InTimeRange,
     Negation,
 )
-from ktui.adapters.records.filters.filter_text import parse_filter
-from tests.adapters.records.filters.test_filter_text import NOW, record
+from ktui.adapters.records.filters.parser import parse_filter
+from tests.adapters.records.filters.test_parser import NOW, record
 
 VALUE = (
     b'{"@timestamp": "2026-01-01T00:00:00Z", "order-id": 7, "id": {"$oid": "x"}, "customer": "c42", "amount": 294,'

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from ktui.adapters.sandbox.cluster import inspect_sandbox
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.spec import SandboxMode
 from ktui.adapters.sandbox.state import STATE_FILE, load_state, save_state
-from ktui.adapters.sandbox.status import inspect_sandbox
 from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
 from ktui.tui.cli.sandboxes.commands import sandbox
 from tests.adapters.sandbox.test_properties import FOLDER, read, state_of

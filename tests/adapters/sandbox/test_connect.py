@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.sandbox import cluster
-from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.cluster import Sandbox, inspect_sandbox
 from ktui.adapters.sandbox.connect.worker_properties import RELEASE, worker_properties
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import new_state, ports_needed
@@ -17,7 +17,6 @@ from ktui.adapters.sandbox.locked_jars import locked_jars
 from ktui.adapters.sandbox.nodes.processes import ProcessState
 from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import SandboxState, load_state, save_state
-from ktui.adapters.sandbox.status import inspect_sandbox
 
 
 def state_of(spec: SandboxSpec) -> SandboxState:

@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.registry_client import RegistryRejectedError
-from ktui.adapters.schemas.avro_reading import find_incompatibilities
+from ktui.adapters.schemas.avro_resolution import find_incompatibilities
 from ktui.adapters.schemas.check import CandidateSchema, SchemaCheck, check_compatibility
 from ktui.adapters.schemas.references import parse_references
 from ktui.adapters.schemas.subjects import SchemaReference, SubjectRegistry

@@ -18,8 +18,8 @@ from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.cluster.partitions import Partition, build_table, partitions
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
-from ktui.adapters.timeline.story import EventGroup
 from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
 

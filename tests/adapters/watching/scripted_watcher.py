@@ -13,13 +13,13 @@ from typing import Any, Self, cast
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.live.picture import ClusterState
-from ktui.adapters.live.problems import ProblemDetector
-from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.watching.watcher import ClusterWatcher, WatchConfig
-from ktui.tui.cli.watch.words import alert_annotations
+from ktui.tui.cli.watch.output import alert_annotations
 from tests.support.patience import patient
 from tests.tui.builders import NOW, small
 from tests.tui.made_up_groups import view

@@ -17,7 +17,7 @@ from ktui.adapters.watching.day import (
     HealthState,
     read_health_history,
 )
-from ktui.adapters.watching.memory import WatchStateStore
+from ktui.adapters.watching.state_store import WatchStateStore
 
 
 def test_stretches_touch_while_somebody_watches_and_leave_a_gap_where_nobody_did() -> None:

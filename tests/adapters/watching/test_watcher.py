@@ -17,10 +17,10 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.model import FAILED, RUNNING, SINK, Connector, ConnectorsSnapshot, ConnectorTask
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.live.picture import ClusterState
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.watching.day import HealthState, read_health_history
-from ktui.adapters.watching.memory import WatchStateStore
+from ktui.adapters.watching.state_store import WatchStateStore
 from tests.adapters.watching.scripted_watcher import Pager, ScriptedWatcher, failed_disks, with_problems
 from tests.support.patience import PATIENCE_S
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, topic

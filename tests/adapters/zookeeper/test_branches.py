@@ -15,7 +15,7 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.zookeeper.acl_branch import AclBranch
 from ktui.adapters.zookeeper.config_branch import ConfigBranch
-from ktui.adapters.zookeeper.connection.port import SessionState
+from ktui.adapters.zookeeper.connection.protocol import SessionState
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode
 from ktui.adapters.zookeeper.decode import UnreadableNodeError
 from tests.adapters.zookeeper.tree import Tree

@@ -9,8 +9,8 @@ import pytest
 
 from ktui.adapters.cluster.events import TopicsReplaced
 from ktui.adapters.cluster.partitions import NOT_LOADED, partitions
-from ktui.adapters.zookeeper.connection.port import SessionState
-from ktui.adapters.zookeeper.topics.pipe import MAX_IN_FLIGHT
+from ktui.adapters.zookeeper.connection.protocol import SessionState
+from ktui.adapters.zookeeper.topics.pipeline import MAX_IN_FLIGHT
 from tests.adapters.zookeeper.tree import WRITTEN_AT_MS, Tree
 from tests.adapters.zookeeper.watched import Watched
 

@@ -20,7 +20,7 @@ from ktui.adapters.cluster.events import (
 from ktui.adapters.cluster.model import Broker, BrokerState, Controller, Migration, Mode
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED, Partition
 from ktui.adapters.common.errors import ConnectError, ConnectStep
-from ktui.adapters.zookeeper.connection.port import SessionState
+from ktui.adapters.zookeeper.connection.protocol import SessionState
 from ktui.adapters.zookeeper.topics.topic_records import NODES_PER_REQUEST
 from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched

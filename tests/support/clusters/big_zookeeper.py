@@ -22,7 +22,7 @@ from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes import processes
 from ktui.adapters.sandbox.nodes.guardian import GuardianPipe
 from ktui.adapters.sandbox.nodes.ports import claim_ports
-from ktui.adapters.sandbox.nodes.serving import is_zookeeper_ready
+from ktui.adapters.sandbox.nodes.readiness import is_zookeeper_ready
 from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import Node, ProcessIdentity, save_state
 from ktui.adapters.sandbox.storage import format_storage, write_configs

@@ -16,10 +16,10 @@ from ktui.adapters.cluster.events import (
 from ktui.adapters.cluster.model import Controller, Quorum, QuorumReplica
 from ktui.adapters.cluster.partitions import Partition, build_table, partitions
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.live.picture import ClusterState, precompute_totals
 from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.state_publisher import ClusterState, precompute_totals
 from ktui.adapters.rates.store import RateStore, Tick
-from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.recordings.folders.tape import open_directory_tape
+from ktui.adapters.recordings.directories.tape import open_directory_tape
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.sandbox.cluster import Sandbox

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.tui.actions.command_kinds import CommandError
+from ktui.tui.actions.command import CommandError
 from ktui.tui.application.command_line import MAX_COMPLETIONS, completions, parse
 from ktui.tui.views.table_view import TableView
 from tests.tui.builders import kraft, large, small, topic

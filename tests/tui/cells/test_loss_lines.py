@@ -2,7 +2,7 @@ from __future__ import annotations
 
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.cells.loss_lines import loss_line
-from ktui.tui.lists.damage import ImpactLevel, ImpactScanner
+from ktui.tui.lists.impact import ImpactLevel, ImpactScanner
 from ktui.tui.lists.slices import run_steps_sync
 from tests.adapters.cluster.clusters import table, topic
 

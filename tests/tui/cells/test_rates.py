@@ -7,7 +7,7 @@ import pytest
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.keys import BytesRate, RateMethod
 from ktui.adapters.rates.meter import OwnTraffic
-from ktui.adapters.rates.view import EMPTY_RATES
+from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.tui.cells.byte_rates import bytes_cell, format_byte_rate
 from ktui.tui.cells.rates import RateRenderer, shared_scale_max
 from ktui.tui.lists.slices import run_steps_sync
@@ -20,7 +20,7 @@ from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
 from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
-from ktui.tui.views.topic.facts import summary_lines
+from ktui.tui.views.topic.summary import summary_lines
 from ktui.tui.views.topics import rows as topics
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, partition, small, topic

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import pytest
 
-from ktui.adapters.acls.questions import fetch_acls, fetch_quotas, fetch_users
+from ktui.adapters.acls.queries import fetch_acls, fetch_quotas, fetch_users
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.lane import Lane
@@ -19,11 +19,11 @@ from ktui.adapters.client.requests.topic_partitions import describe_topic_partit
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
-from ktui.adapters.live.checkup import ConnectionCheck, diagnose_cluster
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.diagnostics import ConnectionCheck, diagnose_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
-from ktui.tui.cli.cluster.status import health_exit_code
+from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.cli.exits import ExitCode, exit_code_for

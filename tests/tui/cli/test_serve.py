@@ -115,7 +115,7 @@ def test_a_textual_serve_that_would_not_ask_who_visits_is_refused(
     part: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     server = pytest.importorskip("textual_serve.server")
-    from ktui.tui.cli.page import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     monkeypatch.delattr(server.Server, part)
     monkeypatch.setattr(server.web, "run_app", lambda *_, **__: pytest.fail("it listens"))
@@ -129,7 +129,7 @@ async def test_no_console_is_started_for_a_visitor_whose_name_was_not_looked_at(
     from aiohttp import web
     from aiohttp.test_utils import TestClient, TestServer
 
-    from ktui.tui.cli.page import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     page = ConsoleServer("true", host="127.0.0.1")
     async with TestClient(TestServer(await server.Server._make_app(page))) as visitor:
@@ -229,7 +229,7 @@ async def page() -> AsyncIterator[TestClient[Any, Any]]:
     pytest.importorskip("textual_serve")
     from aiohttp.test_utils import TestClient, TestServer
 
-    from ktui.tui.cli.page import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     async with TestClient(TestServer(await ConsoleServer("false", host="0.0.0.0")._make_app())) as client:
         yield client
@@ -301,7 +301,7 @@ async def test_pages_of_other_sites_get_no_console(
 )  # fmt: skip
 def test_which_names_mean_the_page(listens: str, asked: str, expected: bool) -> None:
     pytest.importorskip("textual_serve")
-    from ktui.tui.cli.page import is_allowed_host
+    from ktui.tui.cli.web_server import is_allowed_host
 
     assert is_allowed_host(listens, asked) is expected
 
@@ -310,7 +310,7 @@ async def test_a_name_of_another_site_that_leads_here_shows_nothing() -> None:
     pytest.importorskip("textual_serve")
     from aiohttp.test_utils import TestClient, TestServer
 
-    from ktui.tui.cli.page import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     other = {"Host": "elsewhere.example:8000", "Origin": "http://elsewhere.example:8000"}
     async with TestClient(TestServer(await ConsoleServer("false", host="127.0.0.1")._make_app())) as client:

@@ -31,7 +31,7 @@ def test_a_profile_that_was_named_is_served_whatever_cluster_the_environment_nam
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     pytest.importorskip("textual_serve")
-    from ktui.tui.cli.page import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     (tmp_path / "ktui").mkdir()
     (tmp_path / "ktui" / "config.toml").write_text('[profiles.a]\nbootstrap_servers = ["b1:9092"]')
@@ -48,7 +48,7 @@ def test_a_profile_that_was_named_is_served_whatever_cluster_the_environment_nam
 @pytest.mark.parametrize("before", [0, 5])
 def test_visitors_see_connectors_and_schemas_too(before: int, monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.importorskip("textual_serve")
-    from ktui.tui.cli.page import ConsoleServer
+    from ktui.tui.cli.web_server import ConsoleServer
 
     monkeypatch.setattr(sys, "stdin", sys.stdin)
     commands: list[str] = []

@@ -12,7 +12,7 @@ import pytest
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.live.feed import Feed
-from ktui.tui.cli.all_clusters import ClusterSwitcher
+from ktui.tui.cli.cluster_switcher import ClusterSwitcher
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.target import target_from_options
 from ktui.tui.clusters.app import EditProfile

@@ -15,13 +15,13 @@ import pytest
 
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.live.feed import Feed
-from ktui.adapters.routes.login_turns import login_gate_for
+from ktui.adapters.tunnels.login_gate import login_gate_for
 from ktui.adapters.watching import day
-from ktui.adapters.watching.memory import WatchStateStore
-from ktui.tui.clusters.glance import ClusterHealth, ClusterSummary
+from ktui.adapters.watching.state_store import WatchStateStore
 from ktui.tui.clusters.known import KnownClusters
+from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
 from ktui.tui.profiles.config import read_config
-from ktui.tui.profiles.opening import profile_connection_config
+from ktui.tui.profiles.connection import profile_connection_config
 from tests.adapters.client.connections.stub import running
 from tests.adapters.client.connections.test_refused_logins import Cluster
 from tests.support.clients.independent import wait_until

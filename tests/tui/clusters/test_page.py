@@ -6,7 +6,6 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
@@ -15,9 +14,12 @@ from ktui.adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.watching.day import HealthHistory, HealthPeriod, HealthState
 from ktui.tui.clusters.day_bar import day_bar, hour_labels
-from ktui.tui.clusters.glance import (
+from ktui.tui.clusters.page import ClusterListData, ScrollPosition, render_page
+from ktui.tui.clusters.status_text import status_detail, status_line
+from ktui.tui.clusters.summary import (
     HISTORY_STATES,
     NEEDS_LOGIN,
     ClusterHealth,
@@ -26,8 +28,6 @@ from ktui.tui.clusters.glance import (
     merge_watcher_history,
     worst_first,
 )
-from ktui.tui.clusters.page import ClusterListData, ScrollPosition, render_page
-from ktui.tui.clusters.words import status_detail, status_line
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cell_width

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable
 import pytest
 
 from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
-from ktui.tui.lists.questions import (
+from ktui.tui.lists.partition_filters import (
     BrokerPartitionFilter,
     broker_partition_selector,
     unhealthy_partition_selector,

@@ -12,8 +12,8 @@ from ktui.adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
+from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.document import problem_document
-from ktui.tui.problems.words import shell_step
 from tests.tui.builders import NOW
 
 

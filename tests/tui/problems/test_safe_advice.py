@@ -8,11 +8,11 @@ import pytest
 
 from ktui.adapters.cluster.model import THROTTLE, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
-from ktui.tui.cli.watch.words import alert_annotations
+from ktui.tui.cli.watch.output import alert_annotations
+from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.lines import next_step_line
-from ktui.tui.problems.words import shell_step
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 

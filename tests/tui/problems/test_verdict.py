@@ -8,10 +8,10 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
-from ktui.adapters.live.problems import ProblemDetector
-from ktui.adapters.problems.book import ProblemTracker
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
-from ktui.tui.problems.calm import no_problems_message
+from ktui.adapters.problems.tracker import ProblemTracker
+from ktui.tui.problems.all_clear import no_problems_message
 from ktui.tui.problems.verdict import health_verdict
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.verdict import HealthIndicator

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.login_rereading import CredentialReloader
+from ktui.adapters.authentication.credential_reloader import CredentialReloader
 from ktui.adapters.authentication.security import PasswordLogin, Security
 from ktui.tui.profiles.config import read_config
 

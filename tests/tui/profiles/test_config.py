@@ -18,8 +18,7 @@ from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.actions.commands import BY_NAME
-from ktui.tui.profiles.config import COMMAND_ALIASES, Config, read_config
-from ktui.tui.profiles.key_names import normalize_key_name
+from ktui.tui.profiles.config import COMMAND_ALIASES, Config, normalize_key_name, read_config
 from ktui.tui.profiles.profile import Profile
 
 

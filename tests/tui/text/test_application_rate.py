@@ -1,7 +1,7 @@
 from __future__ import annotations
 
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import EMPTY_RATES
+from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.tui.text.application_rate import application_history, split_produce_rate
 from ktui.tui.text.header import HeaderContext, header_segments
 from ktui.widgets.text.cells import plain

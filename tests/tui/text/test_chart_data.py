@@ -12,7 +12,7 @@ from ktui.tui.text.chart_data import (
     subject_title,
     subject_topics,
 )
-from ktui.widgets.charts.chart_picture import render_chart
+from ktui.widgets.charts.chart_rendering import render_chart
 from tests.tui.builders import NOW, small
 from tests.tui.made_up_rates import busy, rates
 

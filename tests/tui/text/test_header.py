@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.client.connections.config import COLORS
 from ktui.adapters.cluster.model import NO_BROKER, ClusterSnapshot, ReadFailure
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.tui.problems.verdict import health_verdict
 from ktui.tui.text.header import BADGES, HeaderContext, age_line, header_segments, stale_age
 from ktui.tui.text.times import TimeFormatter

@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta, timezone
 
 import pytest
 
-from ktui.adapters.recordings.playing import PlaybackStatus
+from ktui.adapters.recordings.playback_status import PlaybackStatus
 from ktui.tui.text.replay import out_of_range_message, parse_seek_target, replay_line
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import plain

@@ -75,7 +75,7 @@ def test_a_failure_is_known_also_where_textual_does_not_keep_it(monkeypatch: pyt
 
 
 def test_a_driver_without_its_parts_reads_keys_in_textuals_own_way(monkeypatch: pytest.MonkeyPatch) -> None:
-    from ktui.tui.tty.own_driver import BlockingInputDriver
+    from ktui.tui.tty.driver import BlockingInputDriver
 
     read = list[str]()
     monkeypatch.setattr(LinuxDriver, "run_input_thread", lambda driver: read.append("keys"))

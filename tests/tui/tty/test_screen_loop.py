@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui.tui.tty.own_app import BaseApp
+from ktui.tui.tty.base_app import BaseApp
 
 
 class NotingApp(BaseApp[tuple[bool, bool]]):

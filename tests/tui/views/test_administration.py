@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 from textual import events
 
-from ktui.adapters.changes.operator import ChangePaths
+from ktui.adapters.changes.executor import ChangePaths
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.tui.dialogs import asking
+from ktui.tui.dialogs import form_flow
 from ktui.tui.dialogs.host import show_change
 from ktui.tui.text.times import TimeFormatter
 from tests.tui.builders import NOW, kraft, partition, topic
@@ -67,7 +67,7 @@ async def test_what_is_typed_behind_a_form_waits_for_the_dialog_that_it_leads_to
         await may_open.wait()
         return await show_change(*arguments)
 
-    monkeypatch.setattr(asking, "show_change", slowly)
+    monkeypatch.setattr(form_flow, "show_change", slowly)
     async with on_topics(stage) as ui:
         await opened(ui, "G", "plus")
         for key in ("1", "4", "ctrl+s", "y", "e", "s"):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.views.breadcrumbs import breadcrumb_line
+from ktui.tui.views.view import breadcrumb_line
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import small
 from tests.tui.harness import console

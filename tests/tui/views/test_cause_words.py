@@ -22,7 +22,7 @@ from ktui.adapters.groups.causes.finding import (
     ThroughputEvidence,
 )
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
-from ktui.tui.views.causes.words import (
+from ktui.tui.views.causes.explanations import (
     TITLES,
     explain_finding,
     format_finding_position,
@@ -43,16 +43,24 @@ HANGING = OpenTransaction(
     ("cause", "told", "said"),
     [
         (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", (("orders", 3),)), "This also blocks orders-3 on the"),
-        (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", at_once=500), "consumer commits about 500 records at a time"),
-        (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", is_pause_known=False), "The consumer may just commit rarely"),
+        (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", at_once=500), "consumer commits about 500 "
+        "records at a time"),
+        (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", is_pause_known=False), "The consumer may just "
+        "commit rarely"),
         (LagCause.STUCK_RECORD, StuckRecordEvidence(2, "app-1", has_begun=False),
          "not committed an offset for this partition for 1m, and 2 records"),
         (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE, 4), "It times out in 30s"),
         (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE._replace(timeout_s=55.0), 4), "It has timed out"),
-        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE._replace(timeout_s=2_147_483.647), 4), "It has no timeout"),
-        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(HANGING, 4), "--topic orders --partition 2 --start-offset 12"),
-        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(HANGING, 4), "permanently hides its records on this partition"),
-        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(OpenTransaction(7, 12, None), 4), "if it is live or hanging: the"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE._replace(timeout_s=2_147_483.647), 4), "It has no "
+        "timeout"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(HANGING, 4), "--topic orders --partition "
+        "2 --start-offset 12"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(HANGING, 4), "permanently hides its records "
+        "on this partition"),
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(OpenTransaction(7, 12, None), 4),
+        "if it is live or hanging: "
+        ""
+        "the"),
         (LagCause.MEMBERS_COME_AND_GO, MemberChurnEvidence("app-1 (10.0.0.1)", 5, 60.0), "left 5 times in 1m"),
         (LagCause.TOO_FEW_MEMBERS, ThroughputEvidence(90, 30, 1, 6, 3),
          "with 1 member for 6 partitions. At this rate, the group needs 3 members to keep up"),
@@ -66,7 +74,8 @@ HANGING = OpenTransaction(
         (LagCause.REBALANCING, RebalanceEvidence("Reconciling", 20.0, 2), "Reconciling for at least 20s"),
         (LagCause.REBALANCING, RebalanceEvidence("Reconciling", 20.0, 2, NOW - 300), "the last commit was 5m ago"),
         (LagCause.RECORDS_LOST, LostRecordsEvidence(1), "1 record was deleted before"),
-        (LagCause.RECORDS_LOST, LostRecordsEvidence(3, older_than=NOW - 7_200), "3 records older than 2h were deleted before"),
+        (LagCause.RECORDS_LOST, LostRecordsEvidence(3, older_than=NOW - 7_200), "3 records older than 2h "
+        "were deleted before"),
         (LagCause.RECORDS_LOST, LostRecordsEvidence(0, NOW + 120), "may delete the first unconsumed record in 2m."),
         (LagCause.RECORDS_LOST, LostRecordsEvidence(0), "has nearly reached retention.bytes"),
         (LagCause.BEYOND_END, BeyondEndEvidence(50, 5), "The committed offset is 50, but the end offset is 5"),

@@ -13,7 +13,7 @@ from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.groups.causes.facts import BrokerIssue, GroupFacts, HotKey
 from ktui.adapters.groups.model import LagStatus
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.kinds.groups import SelectedGroup
+from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.views.causes import view as causes_view
 from tests.adapters.groups.causes.made_facts import NOW, commits, group, member, part, unread, written
 from tests.tui.builders import small, without_broker_2

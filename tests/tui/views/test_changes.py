@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource
@@ -28,7 +28,7 @@ from tests.adapters.changes.fake_admin import FIRST_ID, FakeAdmin
 from tests.tui.builders import small, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
-from tests.tui.views.topic.test_facts import value
+from tests.tui.views.topic.test_summary import value
 
 SNAPSHOT = small()
 

@@ -9,14 +9,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connectors import problems, watch
+from ktui.adapters.connectors import poller, problems
 from ktui.adapters.connectors.clusters import create_workers
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.application.sentences import PERSISTENT_TIMEOUT_S
+from ktui.tui.application.notifications import PERSISTENT_TIMEOUT_S
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry
@@ -42,11 +42,11 @@ async def ui(stub: StubWorker, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) 
     paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     operator = ChangeExecutor(FakeAdmin(), target, paths=paths, patience=WaitPolicy(0.5, 0.01))
     cluster = SimpleNamespace(target=target, operator=operator)
-    monkeypatch.setattr(watch, "POLL_INTERVAL_S", 0.05)
-    monkeypatch.setattr(watch, "_IDLE_FACTOR", 1)
+    monkeypatch.setattr(poller, "POLL_INTERVAL_S", 0.05)
+    monkeypatch.setattr(poller, "_IDLE_FACTOR", 1)
     async with console(small(), size=(100, 30), cluster=cluster) as shown:
         watching = asyncio.create_task(
-            watch.ConnectorPollerGroup(
+            poller.ConnectorPollerGroup(
                 create_workers(target), lambda view: shown.feed.give(connectors=view)
             ).run()
         )

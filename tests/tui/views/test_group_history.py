@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod, LagPoint
+from ktui.adapters.groups.history.model import Generation, GroupLog
 from ktui.adapters.groups.model import PAST_STEP_S, LagStatus
-from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.history import GroupHistory, LagPeriod, LagPoint
-from ktui.adapters.groups.past.model import Generation, GroupLog
 from ktui.tui.cli.groups.history import history_document
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.group_history import rows

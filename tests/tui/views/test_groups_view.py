@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, ReadFailure
-from ktui.adapters.groups.view import EMPTY_GROUPS, NO_INTEREST, GroupInterest, GroupsSnapshot
-from ktui.tui.kinds.groups import SelectedGroup
-from ktui.tui.lists.kept_order import RESORT_S
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST, GroupInterest, GroupsSnapshot
+from ktui.tui.lists.cached_order import RESORT_S
+from ktui.tui.resources.groups import SelectedGroup
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import BILLING, READER, detail, listed, part, readers, view

@@ -14,15 +14,15 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_ZOOKEEPER, ClusterSnapshot, Quorum, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
-from ktui.adapters.stopping.ask import MAX_CHECK_AGE_S
-from ktui.adapters.stopping.judge import assess_stop
-from ktui.adapters.stopping.model import NodeRole, ReasonKind, StopAssessment, StopVerdict, UnsafeReason
-from ktui.adapters.stopping.round import SETTLE_TIME_S
-from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.brokers import SelectedBroker
-from ktui.tui.views.may_stop import looks
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.restarts.judge import assess_stop
+from ktui.adapters.restarts.model import NodeRole, ReasonKind, StopAssessment, StopVerdict, UnsafeReason
+from ktui.adapters.restarts.rolling_restart import SETTLE_TIME_S
+from ktui.adapters.restarts.stop_check import MAX_CHECK_AGE_S
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.views.may_stop import poller
 from ktui.tui.views.may_stop.details import affected_partition_lines
 from ktui.tui.views.may_stop.rows import summarize_stop_impact
 from ktui.widgets.text.cells import plain
@@ -61,8 +61,8 @@ async def quorum_of(_: object, snapshot: ClusterSnapshot) -> Quorum | None:
 @pytest.fixture
 def brokers(monkeypatch: pytest.MonkeyPatch) -> Brokers:
     brokers = Brokers()
-    monkeypatch.setattr(looks, "StopCheck", brokers.check)
-    monkeypatch.setattr(looks, "fetch_current_quorum", quorum_of)
+    monkeypatch.setattr(poller, "StopCheck", brokers.check)
+    monkeypatch.setattr(poller, "fetch_current_quorum", quorum_of)
     return brokers
 
 

@@ -6,8 +6,8 @@ import pytest
 
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, DiskSizes, LogDirUsage, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.brokers import SelectedBroker
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from ktui.tui.views.partitions import rows
 from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2

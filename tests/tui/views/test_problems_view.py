@@ -8,7 +8,7 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import LagStatus
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.kinds.brokers import SelectedBroker
+from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.views.problems.view import ProblemsView
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import console

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from ktui.adapters.acls.model import Quota
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.quotas import view as quotas_view
 from tests.adapters.changes.fake_admin import FakeAdmin

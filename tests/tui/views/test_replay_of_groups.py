@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.recordings.folders.places import cluster_directory
-from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.directories.locations import cluster_directory
+from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
 from tests.adapters.cluster.histories import BEGAN
-from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, group, groups, incident
+from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, group, groups, incident
 from tests.tui.harness import Console, console
 from tests.tui.views.test_replay import reach, replay
 

@@ -5,10 +5,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.schemas.book import RETRY_INTERVAL_S
+from ktui.adapters.schemas.subject_cache import RETRY_INTERVAL_S
 from ktui.tui.views.schemas import view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry

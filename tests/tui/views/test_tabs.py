@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.views.tabs import build_tabs, current_tab, tab_badges

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import TailCounts, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
-from ktui.adapters.records.tail_view import TailCounts, TailSnapshot, TailState
 from ktui.tui.views.tail.lines import counts_line, empty_list_message, state_remark
 from ktui.widgets.text.cells import plain
 

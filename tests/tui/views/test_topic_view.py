@@ -16,7 +16,7 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.views.topic.tabs import TABS
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import console
-from tests.tui.views.topic.test_facts import value
+from tests.tui.views.topic.test_summary import value
 
 
 class Cluster:

@@ -7,7 +7,7 @@ import pytest
 
 from ktui.adapters.cluster.model import DiskSizes, ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.tui.lists.kept_order import RESORT_S
+from ktui.tui.lists.cached_order import RESORT_S
 from ktui.widgets.text.cells import SELECTED_MARK
 from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console

@@ -13,7 +13,7 @@ from textual.strip import Strip
 from ktui.widgets.charts import chart as chart_module
 from ktui.widgets.charts.chart import CELL_WIDTH, MARGIN, Chart
 from ktui.widgets.charts.chart_data import ChartData, ChartSeries
-from ktui.widgets.charts.chart_picture import RenderedChart, render_chart
+from ktui.widgets.charts.chart_rendering import RenderedChart, render_chart
 from ktui.widgets.charts.sparklines import Glyphs
 from tests.support.patience import PATIENCE_S
 from tests.widgets.doubles import WidgetApp, shown_lines

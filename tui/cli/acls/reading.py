@@ -7,9 +7,9 @@ from typing import Any
 from ktui.adapters.acls.evaluate import AccessVerdict, evaluate_all_operations
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry, ResourceKind
-from ktui.adapters.acls.questions import fetch_acls
+from ktui.adapters.acls.queries import fetch_acls
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import screen_table_lines, table_lines

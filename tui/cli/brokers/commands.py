@@ -5,11 +5,11 @@ from __future__ import annotations
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.param_types import Seconds
 from ktui.tui.cli.repeated_options import StrictCommand
 
 
@@ -70,7 +70,7 @@ def check_safe_to_stop(
 
     Alias: ktui broker may-stop
     """
-    from ktui.tui.cli.brokers.may_stop import check_safe_to_stop
+    from ktui.tui.cli.brokers.safe_to_stop import check_safe_to_stop
 
     require_address(target)
     run_command(

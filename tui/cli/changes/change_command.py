@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
     from ktui.adapters.client.connections.config import ConnectionConfig
     from ktui.adapters.common.secret import Secret
-    from ktui.adapters.typed.fields import AnyField, Field
+    from ktui.adapters.parsing.fields import AnyField, Field
 
 CONFIRMED: Final = "confirmed"
 _VALIDATE_ONLY: Final = "validate_only"
@@ -101,7 +101,7 @@ class ChangeCommand(StrictCommand):
 
 def _cli_fields(operation: Operation[Any]) -> Iterator[Field]:
     """Yield the operation's fields that appear on the command line, expanding each group of alternatives."""
-    from ktui.adapters.typed.fields import OneOf
+    from ktui.adapters.parsing.fields import OneOf
 
     for field in operation.fields:
         if isinstance(field, OneOf):
@@ -155,7 +155,7 @@ def parse_field_values(operation: Operation[Any], given: Mapping[str, Any]) -> d
     """Parse the options into the operation's field values, as a form parses its input. Raises UsageError if any
     is invalid.
     """
-    from ktui.adapters.typed.fields import FieldError, FieldTimeContext, OneOf, parse_field_value
+    from ktui.adapters.parsing.fields import FieldError, FieldTimeContext, OneOf, parse_field_value
 
     now = FieldTimeContext(lambda: round(time.time() * 1000))
     values: dict[str, Any] = {}
@@ -188,7 +188,7 @@ def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) ->
 
     Otherwise an empty shell variable would be ignored, and the command could change more than was intended.
     """
-    from ktui.adapters.typed.fields import FieldError
+    from ktui.adapters.parsing.fields import FieldError
 
     for field in _cli_fields(operation):
         value = given.get(field.name)
@@ -249,8 +249,8 @@ def obtain_secret(field: Field, given: Mapping[str, Any]) -> Secret:
 
 def _read_secret(field: Field, source: str, value: str) -> Secret:
     """Read a secret from one source: a file, a command or a prompt."""
-    from ktui.tui.profiles.secret_values import read_secret
-    from ktui.tui.profiles.values import ConfigTable
+    from ktui.tui.profiles.secret_sources import read_secret
+    from ktui.tui.profiles.table import ConfigTable
 
     class OptionTable(ConfigTable):
         """A config table whose errors name the command-line option that supplied the secret."""

@@ -7,14 +7,14 @@ import sys
 from collections.abc import Callable
 
 from ktui.adapters.changes.change import Change, ConfirmKind
+from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.operator import ChangeExecutor
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import GuardError
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_change_result, print_lines
 from ktui.tui.text.sanitise import safe

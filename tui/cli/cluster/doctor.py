@@ -24,7 +24,7 @@ from ktui.tui.cli.log import default_log_path
 from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.printing import print_lines
 from ktui.tui.profiles.config import config_path
-from ktui.tui.profiles.redacted import redact_config
+from ktui.tui.profiles.redaction import redact_config
 from ktui.tui.text.formats import counted
 
 MAX_BUNDLE_LOG_BYTES: Final = 200_000
@@ -138,7 +138,7 @@ async def _check_brokers(
     """Check the broker connections, the permissions and the internal topics, print the findings and return the
     exit code.
     """
-    from ktui.adapters.live.checkup import ClusterPermissionsCheck, diagnose_cluster
+    from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, diagnose_cluster
     from ktui.tui.cli.cluster.doctor_text import finding_lines
     from ktui.tui.cli.cluster.doctor_topics import check_topics
 

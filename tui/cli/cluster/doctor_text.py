@@ -15,20 +15,20 @@ from typing import Final
 
 from ktui import __version__
 from ktui.adapters.acls.model import ResourceKind
-from ktui.adapters.authentication.certificate_times import CertificateValidity
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.live.advice import connection_advice
-from ktui.adapters.live.checkup import ClientCertificateCheck, ConnectionCheck, DiagnosticResult
+from ktui.adapters.live.diagnostics import ClientCertificateCheck, ConnectionCheck, DiagnosticResult
 from ktui.tui.actions.permissions import MONITORING_PERMISSIONS, READ_ACCESS
 from ktui.tui.cli.colour import colourise
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.profiles.config import config_path, read_config
 from ktui.tui.profiles.topic_patterns import regex_pattern_hint
 from ktui.tui.text.formats import counted
+from ktui.tui.text.labels import MODE_LABELS
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import MODE_LABELS
 from ktui.widgets.text.cells import Tone
 
 LIBRARIES: Final = ("textual", "aiokafka", "kazoo", "kio", "cramjam", "plotext")
@@ -138,7 +138,10 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
     steps = ", ".join(f"{step} ok" for step in attempt.steps)
     if (mismatch := attempt.mismatch) is not None:
         yield f"{prefix}: {steps}, but {colourise(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
-        yield f"  {'':<10} hint: {connection_advice(mismatch.step, mismatch.reason, is_advertised=attempt.is_advertised)}"
+        yield (
+            f"  {'':<10} hint: "
+            f"{connection_advice(mismatch.step, mismatch.reason, is_advertised=attempt.is_advertised)}"
+        )
         return
     if attempt.is_ok:
         release = f", Kafka {attempt.release}" if attempt.release else ""

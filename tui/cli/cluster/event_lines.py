@@ -8,13 +8,13 @@ from collections.abc import Iterator
 from itertools import islice
 from typing import Final, Protocol
 
+from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
-from ktui.adapters.timeline.story import EventGroup
+from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.timeline import Timeline
-from ktui.adapters.typed.moments import iso_utc
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.exports.event_json import entry_line
-from ktui.tui.text.event_words import OBSERVED, event_group_tone, summarize_event_group
+from ktui.tui.text.events import OBSERVED, event_group_tone, summarize_event_group
 from ktui.widgets.text.cells import Tone
 
 MAX_LINES_PER_WRITE: Final = 1_000

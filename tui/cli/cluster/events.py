@@ -33,7 +33,7 @@ def events(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> N
 
 async def _stream_events(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print cluster events until the command is interrupted or standard output is closed."""
-    from ktui.adapters.live.one_round import open_cluster
+    from ktui.adapters.live.oneshot import open_cluster
     from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
 
     async with open_cluster(

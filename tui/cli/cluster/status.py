@@ -14,14 +14,13 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from ktui.adapters.live.advice import with_advice
-from ktui.tui.cli.amounts import Seconds
-from ktui.tui.cli.cluster.status_look import StatusReport, check_status
-from ktui.tui.cli.cluster.status_look import health_exit_code as verdict
+from ktui.tui.cli.cluster.status_check import StatusReport, check_status
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import ExitCode, print_error, run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.output import has_reader
+from ktui.tui.cli.param_types import Seconds
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.config import ConnectionConfig
@@ -141,8 +140,8 @@ async def _run_status(
     from ktui.adapters.polling.head_start import prefetch_metadata
 
     ahead = await prefetch_metadata(target)
-    from ktui.adapters.live.one_round import open_cluster
-    from ktui.adapters.live.problems import ProblemDetector
+    from ktui.adapters.live.oneshot import open_cluster
+    from ktui.adapters.live.problem_detector import ProblemDetector
 
     watch = ProblemDetector()
     watch.limits = target.limits
@@ -176,8 +175,8 @@ def _print_report(
 ) -> None:
     """Print a status report as text or JSON."""
     from ktui.tui.cli.cluster.status_json import status_document
+    from ktui.tui.cli.cluster.status_problems import problem_list_lines, problems_document
     from ktui.tui.cli.cluster.status_text import status_lines
-    from ktui.tui.cli.cluster.status_wrong import problem_list_lines, problems_document
     from ktui.tui.cli.printing import print_json, print_lines
 
     snapshot, connectors, problems = report.snapshot, report.connectors, report.wrong

@@ -19,15 +19,15 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, ConfigError, PromptRequiredError
 from ktui.adapters.live.advice import with_advice
-from ktui.adapters.live.one_round import OpenCluster, open_cluster
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, Severity
 from ktui.adapters.watching.day import HealthState, read_health_history
 from ktui.aliases import method_aliases
+from ktui.tui.cli.cluster.status_check import StatusReport, check_status, unreachable_listeners, worst_code
 from ktui.tui.cli.cluster.status_connectors import ConnectorTimesCache
 from ktui.tui.cli.cluster.status_json import controller_document, partition_counts
-from ktui.tui.cli.cluster.status_look import StatusReport, check_status, unreachable_listeners, worst_code
-from ktui.tui.cli.cluster.status_wrong import problem_duration
+from ktui.tui.cli.cluster.status_problems import problem_duration
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.exits import ExitCode, run_command
 from ktui.tui.cli.log import start_log
@@ -35,12 +35,12 @@ from ktui.tui.cli.output import has_reader
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, is_on_command_line
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.clusters.glance import NEEDS_LOGIN, state_began_at
+from ktui.tui.clusters.summary import NEEDS_LOGIN, state_began_at
+from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.problems.document import problem_document
 from ktui.tui.problems.verdict import format_unknown_areas
-from ktui.tui.problems.words import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.profiles.config import read_config
-from ktui.tui.profiles.opening import unattended_connection_config
+from ktui.tui.profiles.connection import unattended_connection_config
 from ktui.tui.profiles.profile import Profile
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe

@@ -15,13 +15,13 @@ from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot, connec
 from ktui.adapters.connectors.status_log import load_state_times
 from ktui.frozen import frozen
 from ktui.tui.cli.exits import ExitCode
-from ktui.tui.text.connector_words import NO_CAUSE
+from ktui.tui.text.connector_events import NO_CAUSE
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors.lines import connector_failures
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.adapters.live.one_round import OpenCluster
+    from ktui.adapters.live.oneshot import OpenCluster
 
 ConnectorTimesCache = dict[str, tuple[Connector, Connector]]
 """A cache by connector key of each connector as reported, and the same connector with the start times of its states.

@@ -8,15 +8,15 @@ import time
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.groups.judgement import stopped_before_monitoring
+from ktui.adapters.groups.health import stopped_before_monitoring
+from ktui.adapters.groups.history.commit_patterns import MAX_STOPPED_GROUPS, CommitPatternReader
 from ktui.adapters.groups.model import GroupDetail, LagStatus
-from ktui.adapters.groups.one_look import GroupReader
-from ktui.adapters.groups.past.habits import MAX_STOPPED_GROUPS, CommitPatternReader
-from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.adapters.live.one_round import OpenCluster
+    from ktui.adapters.live.oneshot import OpenCluster
 
 DEFAULT_OBSERVATION_S: Final = 30.0
 """The default time to observe lagging groups. Less than 20 seconds is too short to judge them."""

@@ -16,8 +16,8 @@ from ktui.adapters.connectors.members import ConnectMembers
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.status_log import load_state_times
 from ktui.adapters.groups.model import GroupDetail
-from ktui.adapters.groups.one_look import GroupReader
-from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
 from ktui.tui.cli.colour import supports_colour

@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.dead_letters.causes import CauseCount, CauseCounter, CauseReport
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.cluster.status_json import iso_timestamp
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines

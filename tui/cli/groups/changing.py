@@ -7,6 +7,7 @@ from typing import Any
 
 import click
 
+from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups.coordinators import (
     may_have_hidden_offsets,
     reject_hidden_topics,
@@ -19,11 +20,10 @@ from ktui.adapters.changes.groups.reset_change import (
     parse_topic_selection,
     reset_from_file,
 )
-from ktui.adapters.changes.operator import ChangeExecutor
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.change_command import is_given, parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change, show_plan
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command

@@ -12,11 +12,11 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.history.events import GroupEvent, group_events, members_at
+from ktui.adapters.groups.history.lag import GroupHistory, read_history
 from ktui.adapters.groups.model import Member
-from ktui.adapters.groups.past.events import GroupEvent, group_events, members_at
-from ktui.adapters.groups.past.history import GroupHistory, read_history
-from ktui.adapters.live.one_round import open_cluster, require_topics
-from ktui.adapters.typed.moments import iso_utc, parse_timestamp_ms
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.parsing.timestamps import iso_utc, parse_timestamp_ms
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines

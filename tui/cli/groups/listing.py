@@ -10,7 +10,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListing
-from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.groups.json import list_document
@@ -56,7 +56,7 @@ async def _fetch_groups_with_lag(
     pool: LinkPool, snapshot: ClusterSnapshot, timeout_s: float
 ) -> tuple[list[GroupListing], Mapping[str, GroupDetail], Sequence[ReadFailure]]:
     """Return all groups, their details including lag, and the read failures."""
-    from ktui.adapters.groups.one_look import GroupReader
+    from ktui.adapters.groups.oneshot import GroupReader
 
     reader = GroupReader(pool, snapshot, timeout_s=timeout_s)
     groups = await _fetch_groups(reader)

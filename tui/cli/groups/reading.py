@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
-from ktui.adapters.groups.one_look import GroupReader, offline_group_message
-from ktui.adapters.groups.past.habits import CommitPatternReader
-from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
+from ktui.adapters.groups.oneshot import GroupReader, offline_group_message
+from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.groups.json import describe_document

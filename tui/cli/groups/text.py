@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
-from ktui.adapters.groups.judgement import has_members
+from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.tui.cells.group_cells import group_type_label
 from ktui.tui.cli.groups.list_text import resolve_placeholder

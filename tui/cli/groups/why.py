@@ -13,18 +13,18 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.finding import Finding, OpenTransactionEvidence
+from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S
 from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from ktui.adapters.groups.causes.unsettled import MAX_INSPECTION_S
-from ktui.adapters.live.one_round import open_cluster, require_topics
-from ktui.adapters.typed.moments import iso_utc
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.exports.record_json import bytes_to_json
 from ktui.tui.text.formats import age
 from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.causes.words import (
+from ktui.tui.views.causes.explanations import (
     TITLES,
     explain_finding,
     format_finding_position,

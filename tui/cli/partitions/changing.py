@@ -15,12 +15,16 @@ from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
 from ktui.adapters.changes.reassignments.partition_selection import electable_partitions, selected_partitions
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
-from ktui.adapters.changes.reassignments.wanted import ChosenPartitions, ReassignmentRequest, parse_partitions
+from ktui.adapters.changes.reassignments.request import (
+    ChosenPartitions,
+    ReassignmentRequest,
+    parse_partitions,
+)
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NothingToDoError
-from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change, print_message, show_plan
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command

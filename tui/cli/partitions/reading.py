@@ -11,7 +11,7 @@ from ktui.adapters.changes.reassignments.throttle import (
     fetch_throttle_status,
 )
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.run_change import print_message
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines

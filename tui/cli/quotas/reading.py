@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from ktui.adapters.acls.model import Quota
-from ktui.adapters.acls.questions import fetch_quotas
+from ktui.adapters.acls.queries import fetch_quotas
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import screen_table_lines

@@ -7,11 +7,11 @@ from typing import Any, Final
 
 import click
 
-from ktui.tui.cli.amounts import Speed
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.log import start_log
 from ktui.tui.cli.log_options import log_options
 from ktui.tui.cli.options import ascii_option
+from ktui.tui.cli.param_types import Speed
 from ktui.tui.cli.screens import RECORDED
 
 GREETING: Final = (

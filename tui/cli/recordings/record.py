@@ -12,16 +12,16 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.typed.duration_text import format_exact_duration
-from ktui.adapters.typed.sizes import parse_size_bytes
-from ktui.tui.cli.amounts import Seconds
+from ktui.adapters.parsing.duration_text import format_exact_duration
+from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import run_command, write_error
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.param_types import Seconds
 from ktui.tui.text.formats import counted
+from ktui.tui.text.labels import MODE_LABELS
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import MODE_LABELS
 
 if TYPE_CHECKING:
     from ktui.adapters.recordings.recorder import RecorderProgress
@@ -105,8 +105,8 @@ def _create_store(
 
     Raises UsageError if `--keep` is used with a file.
     """
-    from ktui.adapters.recordings.folders.places import cluster_directory
-    from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
+    from ktui.adapters.recordings.directories.locations import cluster_directory
+    from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
     from ktui.adapters.recordings.writer import RecordingFile
 
     if destination.endswith(os.sep) or os.path.isdir(destination):  # noqa: PTH112 - "" is not a folder

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.cli.amounts import Speed
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.log import start_log
 from ktui.tui.cli.log_options import log_options
 from ktui.tui.cli.options import ascii_option
+from ktui.tui.cli.param_types import Speed
 from ktui.tui.cli.printing import print_lines
 from ktui.tui.cli.screens import RECORDED
 from ktui.tui.tty import terminal
@@ -91,14 +91,14 @@ def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
 def _open_tape(path: Path | None, folder: Path | None) -> Tape:
     """Open the source to replay: a recording file, a directory of recordings or a metadata log directory."""
     if path is not None and path.is_dir():
-        from ktui.adapters.recordings.folders.tape import open_directory_tape
+        from ktui.adapters.recordings.directories.tape import open_directory_tape
 
         return open_directory_tape(path)
     if path is not None:
         from ktui.adapters.recordings.recording import Recording
 
         return Recording(path)
-    from ktui.adapters.recordings.metadata_folder import MetadataLogTape
+    from ktui.adapters.recordings.metadata_tape import MetadataLogTape
 
     assert folder is not None
     return MetadataLogTape(folder)
@@ -140,11 +140,11 @@ def seek_before_first_problem(player: Player) -> None:
 
 def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
     """Print the cluster status at `--from` or at the end of the recording, and return the exit code."""
-    from ktui.adapters.live.problems import ProblemDetector
-    from ktui.adapters.recordings.shown.views import UNREADABLE
-    from ktui.tui.cli.cluster.status import health_exit_code
+    from ktui.adapters.live.problem_detector import ProblemDetector
+    from ktui.adapters.recordings.derived.codec import UNREADABLE
+    from ktui.tui.cli.cluster.status_check import health_exit_code
+    from ktui.tui.cli.cluster.status_problems import problem_list_lines
     from ktui.tui.cli.cluster.status_text import status_lines
-    from ktui.tui.cli.cluster.status_wrong import problem_list_lines
     from ktui.tui.text.formats import age
     from ktui.tui.text.times import TimeFormatter
 
@@ -200,7 +200,7 @@ def _seek_to_start(
     if text is None:
         player.seek(otherwise, with_past=with_past)
         return ""
-    from ktui.adapters.recordings.playing import PlaybackStatus
+    from ktui.adapters.recordings.playback_status import PlaybackStatus
     from ktui.tui.text.replay import out_of_range_message, parse_seek_target
 
     tape = player.tape
@@ -230,7 +230,7 @@ def _run_replay_console(player: Player, given: dict[str, Any], *, loops: bool, g
         from ktui.adapters.recordings.replay_feed import ReplayFeed
         from ktui.tui.application.app import KtuiApp
         from ktui.tui.console.settings import ConsoleSettings
-        from ktui.tui.look.themes import resolve_appearance
+        from ktui.tui.themes.palettes import resolve_appearance
 
         is_running = not given.get("paused")
         feed = ReplayFeed(

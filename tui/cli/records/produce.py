@@ -9,7 +9,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import JsonLineParser, LineParser, TextLineParser, parse_header
 from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
 from ktui.tui.cli.exits import run_command
-from ktui.tui.cli.records.written_by import RegistryOptions
+from ktui.tui.cli.records.registry_options import RegistryOptions
 
 produce = ChangeCommand(
     "produce",
@@ -30,7 +30,7 @@ produce = ChangeCommand(
 def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui produce` with the parsed options, and exit the process."""
     from ktui.adapters.changes.operations.produce import ProduceOperation
-    from ktui.tui.cli.records.producing import produce_lines
+    from ktui.tui.cli.records.produce_runner import produce_lines
 
     values = parse_field_values(ProduceOperation(), given)
     topic, largest, url, message, in_headers = map(

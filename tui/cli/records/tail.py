@@ -12,15 +12,15 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.records.filters import conditions
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.filters.filter_terms import trace_condition
-from ktui.adapters.records.filters.filter_text import compile_regex, parse_filter, parse_partition_list
+from ktui.adapters.records.filters.parser import compile_regex, parse_filter, parse_partition_list
+from ktui.adapters.records.filters.terms import trace_condition
 from ktui.adapters.records.keys import KeyFormat, key_bytes
 from ktui.adapters.records.tail_spec import DEFAULT_BYTES_PER_S, Isolation, TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LATEST, parse_start
-from ktui.tui.cli.amounts import Bytes
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.param_types import Bytes
 
 T = TypeVar("T")
 
@@ -122,7 +122,7 @@ def tail(
     partition. Sampling can be wrong, so use --all-partitions to be certain.
     """
     from ktui.adapters.common.decoded_text import TextForm
-    from ktui.tui.cli.records.tailing import tail_topic
+    from ktui.tui.cli.records.tail_runner import tail_topic
 
     require_address(target)
     if schema_registry:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_start import Since
-from ktui.adapters.records.tail_view import StopReason, TailSnapshot
-from ktui.adapters.typed.moments import iso_utc
 
 Json = dict[str, Any]
 

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.records.decoding.plain import read_as
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_view import StopReason, TailSnapshot
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.aliases import method_aliases
-from ktui.tui.lists.search_words import SINCE_WIDTH, describe_search_scope, format_time_delta
+from ktui.tui.lists.search_messages import SINCE_WIDTH, describe_search_scope, format_time_delta
+from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import ABSENT, EMPTY
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder

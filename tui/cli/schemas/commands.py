@@ -17,8 +17,8 @@ from ktui.tui.cli.options import connection_options
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
+    from ktui.adapters.parsing.fields import Values
     from ktui.adapters.schemas.subjects import SubjectRegistry
-    from ktui.adapters.typed.fields import Values
 
 R = TypeVar("R")
 _registry_option: Final = click.option(

@@ -7,11 +7,11 @@ from typing import Any
 
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.changes.spec import DeleteTopic
+from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import GuardError
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.change_command import CONFIRMED
 from ktui.tui.cli.changes.run_change import is_interactive, prompt_line, report_lost, report_outcome
 from ktui.tui.cli.exits import print_error, run_command

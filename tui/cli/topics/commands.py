@@ -7,11 +7,11 @@ from typing import Any
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.param_types import Seconds
 
 
 @click.group(cls=CommandGroup)

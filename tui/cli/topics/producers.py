@@ -7,7 +7,7 @@ from typing import Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.live.one_round import open_cluster, require_topics
+from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers, fetch_topic_producers
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
 from ktui.tui.cli.exits import ExitCode, print_error

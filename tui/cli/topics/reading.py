@@ -10,7 +10,7 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
-from ktui.adapters.live.one_round import OpenCluster, open_cluster, require_topics
+from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
 from ktui.frozen import frozen
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition, status_document, unhealthy_partitions
@@ -137,7 +137,7 @@ async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None
     Returns None for an ordinary topic. The imports are lazy because few topics need the modules that read
     records.
     """
-    from ktui.adapters.changes.extras import best_effort, unknown_to_none
+    from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
     from ktui.adapters.dead_letters.causes import detect_dead_letter_writer
     from ktui.tui.text.dead_letters import describe_dead_letter_topic
 

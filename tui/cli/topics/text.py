@@ -14,9 +14,9 @@ from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN, counted, number, rate, size, size_with_unit, topic_id
+from ktui.tui.text.labels import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_LABELS, topic_health_text
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_LABELS, topic_health_text
-from ktui.tui.views.topic.deletion_waits import describe_deletion
+from ktui.tui.views.topic.deletion_status import describe_deletion
 from ktui.widgets.text.cells import TextRun, Tone, plain
 
 _LIST_TITLES = ("TOPIC", "PARTITIONS", "RF", "MIN ISR", "SIZE", "HEALTH")

@@ -9,11 +9,11 @@ from typing import Any, Final
 import click
 from click.core import ParameterSource
 
-from ktui.tui.cli.amounts import Bytes, Seconds
 from ktui.tui.cli.connect_option import connect_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import add_connection_options
+from ktui.tui.cli.param_types import Bytes, Seconds
 
 _OMITTED_OPTIONS: Final = {"profile": None, "read_only": False, "allow_writes": False}
 """The standard options that `watch` omits, with their defaults. It takes several profiles and changes nothing."""
@@ -116,26 +116,26 @@ def watch(
 
     Runs until interrupted and never changes the cluster. Send SIGUSR1 to retry after an authentication failure.
     """
-    from ktui.adapters.recordings.folders.writer import RecordingRetention
+    from ktui.adapters.recordings.directories.writer import RecordingRetention
     from ktui.tui.cli.log import start_log
-    from ktui.tui.cli.watch import running
-    from ktui.tui.cli.watch.choice import select_watch_targets
+    from ktui.tui.cli.watch import runner
+    from ktui.tui.cli.watch.selection import select_watch_targets
 
     if not record and (record is not None or record_keep or record_max_size):
         raise click.UsageError("recording requires a directory. Use --record DIR")
     names = (*_inherit_root_options(given), *names)
     start_log(given["log_file"], given["log_level"])
-    address, common = running.parse_listen_address(listen), running.create_receivers(urls, commands)
+    address, common = runner.parse_listen_address(listen), runner.create_receivers(urls, commands)
     targets = select_watch_targets(names, given, connect)
     if test_alert:
-        run_command(lambda: running.send_test_alerts(targets, common, as_json=as_json))
+        run_command(lambda: runner.send_test_alerts(targets, common, as_json=as_json))
     keeping = RecordingRetention(
         record_keep or RecordingRetention().seconds, record_max_size or RecordingRetention().bytes
     )
-    plan = running.WatchOptions(
+    plan = runner.WatchOptions(
         address, common, each_partition, as_json, Path(record) if record else None, keeping
     )
-    run_command(lambda: running.watch(targets, plan))
+    run_command(lambda: runner.watch(targets, plan))
 
 
 def _inherit_root_options(given: dict[str, Any]) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.frozen import frozen
-from ktui.tui.console.asking import run_on_feed
+from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_form import input_spec
 from ktui.tui.dialogs.change_plan import target_line

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, ClassVar, Final, Generic, TypeVar
 
-from ktui.adapters.acls.questions import has_no_authorizer
+from ktui.adapters.acls.queries import has_no_authorizer
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
 from ktui.tui.views.acls import rows as acl_rows
-from ktui.tui.views.fresh_reader import PeriodicReader
+from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.rows import Row, RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from ktui.adapters.acls.model import AclEntry
-from ktui.adapters.acls.questions import fetch_acls
-from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.acls import SelectedAcl
+from ktui.adapters.acls.queries import fetch_acls
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.acls import SelectedAcl
 from ktui.tui.views.acls import rows as acl_rows
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage

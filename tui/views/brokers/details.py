@@ -11,18 +11,18 @@ from ktui.tui.cells.loss_lines import loss_line
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.damage import ImpactLevel, ImpactScanner
+from ktui.tui.lists.impact import ImpactLevel, ImpactScanner
 from ktui.tui.lists.ordering import NameAndBytes, largest_topics
-from ktui.tui.lists.questions import (
+from ktui.tui.lists.partition_filters import (
     BrokerPartitionFilter,
     broker_partition_selector,
     unhealthy_on_broker_selector,
 )
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.event_words import describe_consequences
+from ktui.tui.text.events import describe_consequences
 from ktui.tui.text.formats import counted, size
+from ktui.tui.text.labels import BROKER_STATE_SYMBOLS, STATE_TONE
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import BROKER_STATE_SYMBOLS, STATE_TONE
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
 from ktui.tui.views.detailed_table import heading
 from ktui.widgets.charts.share_bar import share_bar

@@ -11,12 +11,12 @@ from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer, SparkWidths
-from ktui.tui.text.faults import missing_value_text
 from ktui.tui.text.formats import DENIED, UNKNOWN, age, number, percent, signed_percent, size
+from ktui.tui.text.labels import BROKER_STATE_LABELS, BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, STATE_TONE
 from ktui.tui.text.quorum_lag import has_current_log
+from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.text.words import BROKER_STATE_LABELS, BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, STATE_TONE
 from ktui.widgets.charts.share_bar import share_bar
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, line

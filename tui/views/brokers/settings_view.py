@@ -11,15 +11,15 @@ from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import SelectedBroker
 from ktui.tui.lists.slices import Steps
+from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers import settings_rows as broker_settings
-from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.rows import RowModel, TupleModel

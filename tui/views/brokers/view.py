@@ -11,12 +11,12 @@ from textual.widget import Widget
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import RATE, RateRenderer
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import SelectedBroker
-from ktui.tui.lists.kept_order import RESORT_S
+from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.lists.slices import Steps
+from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.brokers.details import BrokerDetails
 from ktui.tui.views.detailed_table import DetailedTableView

@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.groups.causes.finding import Finding, LagCause
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.causes.words import TITLES, explain_finding, format_finding_position
+from ktui.tui.views.causes.explanations import TITLES, explain_finding, format_finding_position
 from ktui.tui.views.detailed_table import heading
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone

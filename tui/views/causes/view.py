@@ -13,28 +13,28 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.finding import Finding, LagCause
+from ktui.adapters.groups.causes.inconclusive import is_inconclusive, with_known_stalls
 from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from ktui.adapters.groups.causes.unsettled import is_inconclusive, with_known_stalls
 from ktui.adapters.groups.model import GroupDetail
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.groups import SelectedGroup
 from ktui.tui.lists.slices import Steps
+from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.causes import rows
-from ktui.tui.views.causes.words import (
+from ktui.tui.views.causes.explanations import (
     lag_start_time,
     no_cause_message,
     pending_diagnosis_message,
     without_masked_keys,
 )
 from ktui.tui.views.detailed_table import DetailedTableView
-from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
+from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone

@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 
 from textual.widget import Widget
 
-from ktui.adapters.rates.view import EMPTY_RATES
+from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.new_files import write_new_files

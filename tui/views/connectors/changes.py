@@ -24,11 +24,11 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.clusters import worker_at
 from ktui.adapters.connectors.configuration import ConnectorConfig
 from ktui.adapters.connectors.worker import ConnectWorker
-from ktui.tui.actions.selected import Selection
-from ktui.tui.console.asking import run_on_feed
-from ktui.tui.dialogs.asking import run_form_flow
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.dialogs.form_flow import run_form_flow
 from ktui.tui.dialogs.host import DialogHost, show_change
-from ktui.tui.kinds.connectors import SelectedConnector
+from ktui.tui.resources.connectors import SelectedConnector
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors.forms import (
     CLASS_FIELD,

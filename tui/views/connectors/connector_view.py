@@ -13,12 +13,12 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import GroupDetail
-from ktui.adapters.groups.view import NO_INTEREST, GroupInterest
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
-from ktui.tui.console.asking import run_on_feed
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.connectors import SelectedConnector
+from ktui.tui.resources.connectors import SelectedConnector
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import page_rows
 from ktui.tui.views.connectors.lines import connector_failures
@@ -27,10 +27,10 @@ from ktui.tui.views.connectors.view import (
     connector_priority_keys,
     connectors_unavailable_message,
 )
-from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.groups import group_rows
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate, Say
+from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row, TupleModel

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.changes.spec import parse_configs
+from ktui.adapters.changes.topic_spec import parse_configs
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.config_file import parse_config_json
@@ -15,7 +15,7 @@ from ktui.adapters.connectors.configuration import (
     InvalidConnectorConfigError,
     SettingValidation,
 )
-from ktui.tui.dialogs.settings_help import truncate_to_sentences
+from ktui.tui.dialogs.config_help import truncate_to_sentences
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec

@@ -10,9 +10,9 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.causes import summarize_trace
 from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
 from ktui.adapters.connectors.offsets import SourceOffset
-from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE
-from ktui.tui.text.connector_words import NO_CAUSE
+from ktui.tui.text.connector_events import NO_CAUSE
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import GroupDetail
-from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui.adapters.changes.dead_letters.choice import SendBack
+from ktui.adapters.changes.dead_letters.selection import SendBack
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui.adapters.typed.fields import FieldTimeContext
-from ktui.tui.actions.selected import Selection
+from ktui.adapters.parsing.fields import FieldTimeContext
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.change_form import ChangeForm, parse_form
 from ktui.tui.dialogs.host import DialogHost
-from ktui.tui.kinds.dead_letters import SelectedDeadLetters
+from ktui.tui.resources.dead_letters import SelectedDeadLetters
 from ktui.tui.text.sanitise import safe
 
 

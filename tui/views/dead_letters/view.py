@@ -20,21 +20,21 @@ from ktui.adapters.dead_letters.causes import (
 from ktui.adapters.dead_letters.letter import LetterId
 from ktui.adapters.dead_letters.names import has_dead_letter_name
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.dead_letters import SCREEN, SelectedDeadLetters
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
+from ktui.tui.resources.dead_letters import SCREEN, SelectedDeadLetters
 from ktui.tui.text.dead_letters import cause_text
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.dead_letters import rows
-from ktui.tui.views.dead_letters.beside import DeadLetterDecoder, DeadLetterPair, pair_lines, read_pair
+from ktui.tui.views.dead_letters.comparison import DeadLetterDecoder, DeadLetterPair, pair_lines, read_pair
 from ktui.tui.views.detailed_table import DetailedTableView
-from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
-from ktui.tui.views.tail.reading import create_decoder
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.tail.read_options import create_decoder
 from ktui.tui.views.topic.dead_letter_note import find_dead_letter_connector
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, Row, RowModel, TupleModel

@@ -7,9 +7,9 @@ from typing import Final
 
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
-from ktui.adapters.timeline.story import EventGroup
-from ktui.tui.text.event_words import (
+from ktui.tui.text.events import (
     describe_consequences,
     describe_outcome,
     entry_tone,

@@ -10,13 +10,13 @@ from typing import Final
 
 from ktui.adapters.timeline.changes import ChangeBlock
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import UNCLEAN
-from ktui.adapters.timeline.story import EventGroup, TimelineSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.event_words import (
+from ktui.tui.text.events import (
     OBSERVED,
     describe_consequences,
     describe_entry,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import ClassVar
 
 from textual import on
@@ -11,21 +11,38 @@ from textual.widget import Widget
 
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.console.past import is_recorded
+from ktui.tui.console.recordings import is_recorded
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.exports.event_json import entry_line
 from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
+from ktui.tui.text.events import OBSERVED, summarize_event_group
+from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.events import rows as events
 from ktui.tui.views.events.details import earlier_events_hint, entry_lines, event_group_lines
-from ktui.tui.views.events.export import export_json_lines, export_summary_lines
+from ktui.tui.views.events.rows import FilteredEventGroups
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate, Say
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import Line
+
+
+def export_summary_lines(chosen: FilteredEventGroups, times: TimeFormatter) -> Iterator[str]:
+    """Yield one line of text for each event group, with its start time and summary."""
+    for group in chosen.stories:
+        mark = OBSERVED if group.is_observed else " "
+        yield f"{mark}{times.full(group.started_at)}  {summarize_event_group(group)}"
+
+
+def export_json_lines(chosen: FilteredEventGroups) -> Iterator[str]:
+    """Yield one JSON line for each event, as `ktui events --json` prints it. Each group's cause comes first."""
+    for group in chosen.stories:
+        for index in range(group.size):
+            yield entry_line(group.entry(index))
 
 
 class EventsView(DetailedTableView):

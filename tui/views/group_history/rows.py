@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from ktui.adapters.groups.history.events import GroupEvent, GroupEventKind, group_events, members_at
+from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod
 from ktui.adapters.groups.model import PAST_STEP_S, LagTimeline, Member
-from ktui.adapters.groups.past.events import GroupEvent, GroupEventKind, group_events, members_at
-from ktui.adapters.groups.past.history import GroupHistory, LagPeriod
 from ktui.tui.text.formats import UNKNOWN, age, counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter

@@ -10,17 +10,17 @@ from textual.widget import Widget
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.errors import NoResponseError
-from ktui.adapters.groups.past.history import GroupHistory, compute_history, read_history
-from ktui.adapters.groups.past.model import GroupLog
-from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.groups.history.lag import GroupHistory, compute_history, read_history
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.groups import SelectedGroup
+from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.group_history import rows
 from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.view import View
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable

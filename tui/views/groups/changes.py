@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.dialogs.host import DialogHost
 from ktui.tui.dialogs.opening import prompt_for_change
 

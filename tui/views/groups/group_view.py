@@ -10,14 +10,14 @@ from textual import on
 
 from ktui.adapters.changes.groups.offsets_file import format_offsets_csv
 from ktui.adapters.cluster.model import ReadFailure
-from ktui.adapters.groups.judgement import has_members
+from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition
-from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.new_files import write_new_files
-from ktui.tui.kinds.groups import SelectedGroup
+from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted
 from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason

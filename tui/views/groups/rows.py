@@ -12,7 +12,7 @@ from typing import Final
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.common.steps import sorted_in_steps
 from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
-from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
 from ktui.tui.cells.lag_cells import (
     NO_MEMBERS,

@@ -9,8 +9,8 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
-from ktui.tui.actions.command_kinds import NO_ARGUMENT
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.tui.actions.command import NO_ARGUMENT
 from ktui.tui.actions.commands import BY_NAME, COMMANDS, TABLE_KEYS, Command, HelpGroup, how_to_run
 from ktui.tui.actions.permissions import READ_ACCESS, documented_changes
 from ktui.tui.text.rates_help import throughput_help_lines

@@ -7,13 +7,13 @@ from itertools import chain, islice
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.stopping.model import NodeRole, ReasonKind, StopVerdict
+from ktui.adapters.restarts.model import NodeRole, ReasonKind, StopVerdict
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.text.formats import counted
-from ktui.tui.text.stopping_words import describe_blocker, describe_stop_reason, format_nodes, unverified_list
+from ktui.tui.text.stop_reasons import describe_blocker, describe_stop_reason, format_nodes, unverified_list
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.may_stop.looks import StopPollResult
+from ktui.tui.views.may_stop.poller import StopPollResult
 from ktui.tui.views.may_stop.rows import VERDICT_TONES, count_affected_partitions
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line

@@ -6,14 +6,14 @@ from collections.abc import Collection, Hashable
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.stopping.model import MissingEvidence, NodeRole, ReasonKind, StopAnswer, StopVerdict
-from ktui.adapters.stopping.round import NodeRestart, RestartAdvice, RestartStage, RollingRestart
-from ktui.adapters.stopping.survey import merge_partitions
+from ktui.adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, StopAnswer, StopVerdict
+from ktui.adapters.restarts.rolling_restart import NodeRestart, RestartAdvice, RestartStage, RollingRestart
+from ktui.adapters.restarts.survey import merge_partitions
 from ktui.tui.text.formats import age, number
+from ktui.tui.text.labels import CONTROLLER_SYMBOL
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.stopping_words import describe_stop_reason, format_affected_partitions
-from ktui.tui.text.words import CONTROLLER_SYMBOL
-from ktui.tui.views.may_stop.looks import StopPollResult
+from ktui.tui.text.stop_reasons import describe_stop_reason, format_affected_partitions
+from ktui.tui.views.may_stop.poller import StopPollResult
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 

@@ -11,21 +11,21 @@ from textual.widget import Widget
 
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.problems.model import Problem
-from ktui.adapters.stopping.judge import node_ids
-from ktui.adapters.stopping.model import ReasonKind, StopVerdict
-from ktui.adapters.stopping.round import RestartAdvice, RestartStage, RollingRestart
-from ktui.adapters.stopping.watched import node_statuses, unexplained_problems
+from ktui.adapters.restarts.judge import node_ids
+from ktui.adapters.restarts.model import ReasonKind, StopVerdict
+from ktui.adapters.restarts.observation import node_statuses, unexplained_problems
+from ktui.adapters.restarts.rolling_restart import RestartAdvice, RestartStage, RollingRestart
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import SelectedBroker
 from ktui.tui.lists.slices import Steps
+from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.may_stop import details, rows
-from ktui.tui.views.may_stop.looks import StopPollResult, StopVerdictPoller
-from ktui.tui.views.may_stop.round_lines import rolling_restart_lines
+from ktui.tui.views.may_stop.poller import StopPollResult, StopVerdictPoller
+from ktui.tui.views.may_stop.restart_advice import rolling_restart_lines
 from ktui.tui.views.messages import Navigate, Say
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable

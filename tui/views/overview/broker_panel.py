@@ -9,18 +9,18 @@ from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, QuorumReplica
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import sparkline_samples
-from ktui.tui.text.faults import missing_value_text
 from ktui.tui.text.formats import UNKNOWN, age, number, rate
-from ktui.tui.text.quorum_lag import describe_replica_lag, has_current_log, lagging_voters, majority_status
-from ktui.tui.text.sanitise import safe
-from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
-from ktui.tui.text.words import (
+from ktui.tui.text.labels import (
     BROKER_STATE_LABELS,
     BROKER_STATE_SYMBOLS,
     CONTROLLER_SYMBOL,
     MODE_LABELS,
     STATE_TONE,
 )
+from ktui.tui.text.quorum_lag import describe_replica_lag, has_current_log, lagging_voters, majority_status
+from ktui.tui.text.read_failures import missing_value_text
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, broker_address, is_controller, total_disk_space
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.share_bar import share_bar

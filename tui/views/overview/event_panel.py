@@ -6,12 +6,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.text.event_words import (
-    describe_consequences,
-    describe_outcome,
-    event_group_title,
-    event_group_tone,
-)
+from ktui.tui.text.events import describe_consequences, describe_outcome, event_group_title, event_group_tone
 from ktui.tui.text.formats import rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal

@@ -8,14 +8,14 @@ from typing import NamedTuple
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
-from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates.busiest import BusyTopic
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
-from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.lists.damage import NO_IMPACT, PartitionImpact
+from ktui.tui.lists.impact import NO_IMPACT, PartitionImpact
 from ktui.tui.lists.ordering import NameAndBytes
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.charts.area_chart import Points

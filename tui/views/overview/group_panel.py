@@ -7,9 +7,9 @@ from functools import lru_cache
 from typing import Final
 
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui.adapters.groups.judgement import has_members
+from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
-from ktui.adapters.groups.view import GroupInterest, GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.lag_cells import CATCHES_UP, is_behind, is_keeping_up, time_lag_cell
 from ktui.tui.text.formats import counted, number, rate

@@ -9,12 +9,12 @@ from ktui.adapters.cluster.model import Broker
 from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.loss_lines import loss_line
-from ktui.tui.lists.damage import ImpactLevel
-from ktui.tui.problems.calm import no_problems_message
+from ktui.tui.lists.impact import ImpactLevel
+from ktui.tui.problems.all_clear import no_problems_message
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
 from ktui.tui.problems.lines import impact_lines, next_step_line, problem_summary_lines
-from ktui.tui.problems.places import problem_location
+from ktui.tui.problems.locations import problem_location
 from ktui.tui.problems.verdict import headline
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.verdict import OK_SYMBOL
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage

@@ -8,11 +8,11 @@ from typing import Final
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import SparkWidths, shared_scale_max, sparkline_samples
-from ktui.tui.lists.cut_off import find_interrupted_topics
+from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.text.application_rate import application_history, split_produce_rate
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate, size, size_with_unit

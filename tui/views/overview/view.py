@@ -8,33 +8,39 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics
-from ktui.tui.actions.kinds import resource_at, troubleshooting_commands
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.damage import NO_IMPACT, ImpactScanner, PartitionImpact
-from ktui.tui.lists.ordering import NameAndBytes
+from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner, PartitionImpact
+from ktui.tui.lists.ordering import NameAndBytes, largest_topics
 from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.slices import Steps
-from ktui.tui.problems.places import problem_location
-from ktui.tui.problems.words import next_step
+from ktui.tui.problems.descriptions import next_step
+from ktui.tui.problems.locations import problem_location
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
-from ktui.tui.views.overview.arrangement import lay_out_panels
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
 from ktui.tui.views.overview.group_panel import groups_to_poll
 from ktui.tui.views.overview.health_panel import MAX_OTHER_PROBLEMS
-from ktui.tui.views.overview.largest_topics import find_largest_topics
+from ktui.tui.views.overview.layout import lay_out_panels
 from ktui.tui.views.overview.traffic import message_rate_history
 from ktui.tui.views.view import View
 from ktui.widgets.charts.area_chart import Points
 from ktui.widgets.panels.board import PanelBoard
 from ktui.widgets.text.cells import Line
 
+DEFAULT_LIMIT: Final = 5
 MAX_LISTED_TOPICS: Final = 15
 """The number of busiest and largest topics to find, which is more than any terminal shows."""
+
+
+def find_largest_topics(sizes: DiskSizes, limit: int = DEFAULT_LIMIT) -> Steps[tuple[NameAndBytes, ...]]:
+    """Return the names and sizes in bytes of the largest topics, largest first. Empty topics are omitted."""
+    return (yield from largest_topics(sizes.by_topic.items(), limit))
 
 
 class OverviewView(View):

@@ -10,15 +10,15 @@ from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
 from ktui.adapters.changes.reassignments.partition_selection import RunningReassignments, electable_partitions
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
-from ktui.adapters.changes.reassignments.wanted import DRAIN_BROKER_LABEL
+from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems.notes import safe_replication_factor
 from ktui.adapters.problems.model import ProblemKind
-from ktui.tui.actions.selected import Selection
-from ktui.tui.console.asking import run_on_feed
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
-from ktui.tui.kinds.brokers import SelectedBroker
+from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted, size
 from ktui.tui.text.sanitise import safe
 

@@ -12,17 +12,17 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection, group_by_topic
+from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import OF_PARTITIONS
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import SelectedBroker
-from ktui.tui.lists import questions as partition_questions
-from ktui.tui.lists.kept_order import CachedOrder
+from ktui.tui.lists import partition_filters
+from ktui.tui.lists.cached_order import CachedOrder
 from ktui.tui.lists.ordering import LIMIT
-from ktui.tui.lists.questions import BrokerPartitionFilter
+from ktui.tui.lists.partition_filters import BrokerPartitionFilter
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionSelector, TopicSelector
 from ktui.tui.lists.slices import Steps
+from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.brokers import rows as brokers
@@ -30,8 +30,13 @@ from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.partitions.change_marks import ChangeMarks
-from ktui.tui.views.partitions.orders import GREATEST_FIRST, OrderedPartitions, size_sort_key, sort_partitions
 from ktui.tui.views.partitions.rows import SIZE
+from ktui.tui.views.partitions.sorting import (
+    GREATEST_FIRST,
+    OrderedPartitions,
+    size_sort_key,
+    sort_partitions,
+)
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
@@ -219,7 +224,7 @@ class PartitionsView(PartitionTableView):
 
     def create_selector(self) -> PartitionSelector:
         """Create a selector for the unhealthy partitions."""
-        return partition_questions.unhealthy_partition_selector()
+        return partition_filters.unhealthy_partition_selector()
 
     def title(self) -> Line:
         name = TextRun("Partitions", Tone.TITLE)
@@ -298,7 +303,7 @@ class BrokerPartitionsView(PartitionTableView):
 
     def create_selector(self) -> PartitionSelector:
         """Create a selector for the broker's partitions that pass the active filter."""
-        return partition_questions.broker_partition_selector(self._broker, self._partition_filter)
+        return partition_filters.broker_partition_selector(self._broker, self._partition_filter)
 
     def history_location(self) -> Location | None:
         """Return the location of this broker's events."""

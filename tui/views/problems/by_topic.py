@@ -9,18 +9,18 @@ from typing import Final
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
-from ktui.tui.lists.classes import partitions_in_class, unhealthy_partition_indexes
+from ktui.tui.lists.partition_health import partitions_in_class, unhealthy_partition_indexes
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
 from ktui.tui.text.formats import number, rate
+from ktui.tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import CLASS_TONE, PARTITION_CLASS_LABELS
 from ktui.tui.views.problems.rows import REASSIGNING_LABEL
-from ktui.tui.views.topics.readers import UNKNOWN_CONSUMERS, ConsumerIndex
+from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 

@@ -6,17 +6,17 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.loss_lines import loss_line
-from ktui.tui.lists.damage import ImpactLevel, PartitionImpact
+from ktui.tui.lists.impact import ImpactLevel, PartitionImpact
+from ktui.tui.problems.descriptions import SEVERITY_TONE, problem_title
 from ktui.tui.problems.lines import HintLookup, impact_lines, next_step_line, problem_summary_lines
-from ktui.tui.problems.words import SEVERITY_TONE, problem_title
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers.rows import address_and_rack
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.problems.felt import KnownClients, affected_client_lines
+from ktui.tui.views.problems.affected_clients import KnownClients, affected_client_lines
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line
 

@@ -15,13 +15,13 @@ from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, isr_cell, min_isr_cell, replicas_cell
-from ktui.tui.lists.classes import HEALTHY_RANK, partitions_in_class, severity_ranks
 from ktui.tui.lists.ordering import LIMIT
+from ktui.tui.lists.partition_health import HEALTHY_RANK, partitions_in_class, severity_ranks
 from ktui.tui.lists.selection import PartitionSelector, SelectedPartitions
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import UNKNOWN, age
+from ktui.tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import CLASS_TONE, PARTITION_CLASS_LABELS
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 

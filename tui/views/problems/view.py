@@ -8,37 +8,37 @@ from typing import ClassVar, Final
 
 from textual import on
 
+from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.problems.model import Problem, ProblemKind
-from ktui.adapters.typed.durations import parse_duration_ms
-from ktui.tui.actions.command_kinds import CommandError
-from ktui.tui.actions.kinds import resource_at, troubleshooting_commands
+from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
+from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.brokers import SelectedBroker
-from ktui.tui.lists.classes import unhealthy_partition_indexes
-from ktui.tui.lists.damage import NO_IMPACT, ImpactScanner
+from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner
+from ktui.tui.lists.partition_health import unhealthy_partition_indexes
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import Steps
-from ktui.tui.problems.calm import no_problems_message
-from ktui.tui.problems.places import problem_location
+from ktui.tui.problems.all_clear import no_problems_message
+from ktui.tui.problems.descriptions import next_step
+from ktui.tui.problems.locations import problem_location
 from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
-from ktui.tui.problems.words import next_step
-from ktui.tui.text.faults import MAX_FAILURE_LINES
+from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted, number
+from ktui.tui.text.read_failures import MAX_FAILURE_LINES
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
 from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.problems import by_topic as topic_problems
-from ktui.tui.views.problems import listed
+from ktui.tui.views.problems import problem_rows
 from ktui.tui.views.problems import rows as problems
-from ktui.tui.views.problems.course import related_event_lines
+from ktui.tui.views.problems.affected_clients import KnownClients
 from ktui.tui.views.problems.details import detail_lines, problem_heading
-from ktui.tui.views.problems.felt import KnownClients
-from ktui.tui.views.topics.readers import ConsumerIndexer
+from ktui.tui.views.problems.related_events import related_event_lines
+from ktui.tui.views.topics.consumers import ConsumerIndexer
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
@@ -88,7 +88,7 @@ class ProblemsView(DetailedTableView):
         "elect": "elect leaders",
     }
     FAULTS_SHOWN = MAX_FAILURE_LINES
-    COLUMNS = listed.columns(80)
+    COLUMNS = problem_rows.columns(80)
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -102,8 +102,8 @@ class ProblemsView(DetailedTableView):
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         if self._mode is ProblemTableMode.ALL:
             model = self.table.model
-            return listed.columns(
-                self.available_width, model.axis if isinstance(model, listed.ProblemListRows) else ""
+            return problem_rows.columns(
+                self.available_width, model.axis if isinstance(model, problem_rows.ProblemListRows) else ""
             )
         return topic_problems.COLUMNS if self._mode is ProblemTableMode.TOPICS else problems.COLUMNS
 
@@ -117,8 +117,8 @@ class ProblemsView(DetailedTableView):
         """Incrementally build the table model for the current mode and filter."""
         state, snapshot = self.state, self.state.snapshot
         if self._mode is ProblemTableMode.ALL:
-            found = listed.listed_problems(state.problems, self.name_filter)
-            return listed.ProblemListRows(
+            found = problem_rows.listed_problems(state.problems, self.name_filter)
+            return problem_rows.ProblemListRows(
                 found, self.available_width, state.times, state.now(), state.hint, state.snoozed_until
             )
         topics = snapshot.topics
@@ -183,7 +183,7 @@ class ProblemsView(DetailedTableView):
         if not self.state.snapshot.is_loaded:
             return (name, TextRun("  loading…", Tone.MUTED))
         model = self.table.model
-        if isinstance(model, listed.ProblemListRows):
+        if isinstance(model, problem_rows.ProblemListRows):
             return self._problem_count_title()
         if isinstance(model, problems.PartitionProblemRows) and model.problems.is_full:
             return (name, TextRun(f"  showing only the worst {number(model.count)}", Tone.WARN))
@@ -283,7 +283,7 @@ class ProblemsView(DetailedTableView):
         This checks the displayed rows instead of the mode, because the new rows may not be ready after `tab`.
         """
         key: Hashable = self.table.cursor_key
-        is_listed = isinstance(self.table.model, listed.ProblemListRows)
+        is_listed = isinstance(self.table.model, problem_rows.ProblemListRows)
         return self.state.problems.by_key.get(str(key)) if is_listed and key is not None else None
 
     def current_selection(self) -> Selection:
@@ -302,7 +302,7 @@ class ProblemsView(DetailedTableView):
     def current_topic(self) -> str | None:
         """Return the topic of the row under the cursor, or None if the row is not about a topic."""
         problem, key = self._selected_problem, self.table.cursor_key
-        if isinstance(self.table.model, listed.ProblemListRows):
+        if isinstance(self.table.model, problem_rows.ProblemListRows):
             return None if problem is None else problem.about.topic
         name = key[0] if isinstance(key, tuple) else key
         return name if isinstance(name, str) else None

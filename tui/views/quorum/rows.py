@@ -14,14 +14,20 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
 )
 from ktui.adapters.cluster.problems.controllers import check_controllers
-from ktui.tui.problems.standstill import summarize_outage
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, describe_effect, next_step, problem_title
+from ktui.tui.problems.descriptions import (
+    SEVERITY_SIGN,
+    SEVERITY_TONE,
+    describe_effect,
+    next_step,
+    problem_title,
+)
+from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.formats import UNKNOWN, age, number
+from ktui.tui.text.labels import BROKER_STATE_LABELS, BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, STATE_TONE
 from ktui.tui.text.migration import migration_lines
 from ktui.tui.text.quorum_lag import MAX_VOTER_LAG_S, has_current_log, majority_status
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.text.words import BROKER_STATE_LABELS, BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, STATE_TONE
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 

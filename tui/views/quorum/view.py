@@ -11,11 +11,11 @@ from ktui.adapters.cluster.model import Mode
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.words import MODE_LABELS
+from ktui.tui.text.labels import MODE_LABELS
 from ktui.tui.views.detailed_table import DetailPanel
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.quorum import rows as quorum
-from ktui.tui.views.quorum.reigns import leader_history_lines, leader_terms
+from ktui.tui.views.quorum.leader_history import leader_history_lines, leader_terms
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from ktui.adapters.acls import quota_limits, quota_order
+from ktui.adapters.acls import quota_limits, quota_precedence
 from ktui.adapters.acls.model import Quota
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
@@ -33,7 +33,7 @@ def quota_row_key(quota: Quota) -> frozenset[tuple[str, str | None]]:
 
 def entity_text(quota: Quota) -> str:
     """Format a quota's entity, such as `user alice, client-id (default)`."""
-    return safe(quota_order.entity_text(quota.entity))
+    return safe(quota_precedence.entity_text(quota.entity))
 
 
 def limits_text(quota: Quota) -> str:

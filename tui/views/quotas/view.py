@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from ktui.adapters.acls.model import Quota
-from ktui.adapters.acls.questions import fetch_quotas
-from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.quotas import SelectedQuota
+from ktui.adapters.acls.queries import fetch_quotas
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.quotas import SelectedQuota
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.quotas import rows

@@ -11,14 +11,14 @@ from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, f
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus, fetch_throttle_status
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection, group_by_topic
+from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.fresh_reader import PeriodicReader
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
-from ktui.tui.views.reassignments import rows as moves
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.reassignments import rows
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
@@ -57,12 +57,12 @@ class ReassignmentsView(TableView):
         "open": "topic",
         "move": "reassign",
     }
-    COLUMNS = moves.COLUMNS
+    COLUMNS = rows.COLUMNS
     CAN_MARK = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._copy_rates = moves.CopyRateTracker()
+        self._copy_rates = rows.CopyRateTracker()
         self._reader: PeriodicReader[ReassignmentStatus] = PeriodicReader(
             state, self, self._handle_poll_result, _fetch_status, period_s=PERIOD_S
         )
@@ -103,7 +103,7 @@ class ReassignmentsView(TableView):
         yield from ()
         matches = self.name_filter.matches
         shown = [move for move in self._reassignments or () if matches(move.topic)]
-        return TupleModel(moves.reassignment_rows(shown, self._copy_rates, self.marks))
+        return TupleModel(rows.reassignment_rows(shown, self._copy_rates, self.marks))
 
     def title(self) -> Line:
         name = TextRun("Reassignments", Tone.TITLE)
@@ -113,7 +113,7 @@ class ReassignmentsView(TableView):
 
     def remarks(self) -> Sequence[Line]:
         """Return the notes next to the title, including the replication throttle if there is one."""
-        throttled = () if self._throttles is None else moves.throttle_remark(self._throttles)
+        throttled = () if self._throttles is None else rows.throttle_remark(self._throttles)
         return tuple(remark for remark in (throttled, *super().remarks()) if remark)
 
     def faults(self) -> Sequence[ReadFailure]:

@@ -7,12 +7,12 @@ from typing import Final
 from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.schemas.rules import INHERITED
+from ktui.adapters.schemas.compatibility_levels import INHERITED
 from ktui.adapters.schemas.subjects import SubjectRegistry, call_registry
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.dialogs.host import DialogHost
 from ktui.tui.dialogs.opening import show_change_form
-from ktui.tui.kinds.schemas import SelectedSubject
+from ktui.tui.resources.schemas import SelectedSubject
 from ktui.tui.text.sanitise import safe
 
 TIMEOUT_S: Final = 10.0

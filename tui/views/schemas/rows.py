@@ -6,8 +6,8 @@ from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.records.decoding.registry_client import PROTOBUF
-from ktui.adapters.schemas.book import SchemaVersionDetails
 from ktui.adapters.schemas.difference import FieldChange
+from ktui.adapters.schemas.subject_cache import SchemaVersionDetails
 from ktui.adapters.schemas.subjects import SchemaSubject, format_ranges
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe

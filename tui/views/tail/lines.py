@@ -11,16 +11,16 @@ from typing import Final
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
-from ktui.adapters.records.filters.doubts import syntax_hint
+from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
 from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
-from ktui.adapters.records.tail_view import RecordWindow, TailCounts, TailSnapshot, TailState
 from ktui.aliases import method_aliases
-from ktui.tui.lists.search_words import describe_search_progress
+from ktui.tui.lists.search_messages import describe_search_progress
 from ktui.tui.text.formats import UNKNOWN, counted, number, rate
+from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.text.words import ABSENT, EMPTY
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.tail.json_columns import MAX_PARSED_BYTES, JsonColumns, choose_columns, parse_json_object
 from ktui.widgets.lines.segments import StatusSegment

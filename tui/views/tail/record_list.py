@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.views.tail.by_schema import decoded_schemas
 from ktui.tui.views.tail.lines import RecordLines, TailLineFormatter, empty_list_message
-from ktui.tui.views.tail.list_and_record import ListAndRecord, format_position
 from ktui.tui.views.tail.record_text import RecordDisplayOptions
 from ktui.tui.views.tail.run import EMPTY_WINDOW, find_line_number, record_identity
+from ktui.tui.views.tail.schema_links import decoded_schemas
 from ktui.tui.views.tail.search_lines import SearchLineFormatter
+from ktui.tui.views.tail.split_pane import ListAndRecord, format_position
 
 
 @method_aliases(

@@ -12,7 +12,7 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_text import indent_json, is_json
 from ktui.adapters.records.decoding.plain import hex_lines, possible_forms, read_as
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.text.formats import age, counted, size_with_unit

@@ -14,7 +14,7 @@ from textual.worker import Worker, WorkerState
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.console.state import ConsoleState
@@ -23,7 +23,6 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views.keys import KeyEntry
 from ktui.tui.views.messages import Navigate, TaskFailed
 from ktui.tui.views.tabs import ScreenTabs
-from ktui.tui.views.tail.by_schema import schema_location
 from ktui.tui.views.tail.export import export_records
 from ktui.tui.views.tail.record_text import (
     INITIAL_VALUE_BYTES,
@@ -37,6 +36,7 @@ from ktui.tui.views.tail.record_text import (
     value_to_copy,
 )
 from ktui.tui.views.tail.run import TailRun
+from ktui.tui.views.tail.schema_links import schema_location
 from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.forms.dialog import SafeModalScreen

@@ -11,9 +11,9 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import RunningTail
 from ktui.adapters.records.search.topics import is_multi_topic
+from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords, Start, StartOffsets
-from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.console.feed import FeedPort
 

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_view import TailSnapshot, TailState
+from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
 from ktui.aliases import method_aliases
-from ktui.tui.lists.search_words import (
+from ktui.tui.lists.search_messages import (
     SINCE_WIDTH,
     describe_search_estimate,
     describe_search_scope,

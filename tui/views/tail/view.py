@@ -13,28 +13,25 @@ from textual.widget import Widget
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.search.topics import is_multi_topic
+from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Start, parse_start
-from ktui.adapters.records.tail_view import TailSnapshot, TailState
-from ktui.tui.actions.command_kinds import CommandError
+from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.records import SelectedRecord
+from ktui.tui.resources.records import SelectedRecord
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.draw_throttle import DrawThrottle
 from ktui.tui.views.keys import RECORD_FILTER_KEY_HINTS
 from ktui.tui.views.messages import Say
-from ktui.tui.views.pacing import DrawThrottle
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
-from ktui.tui.views.tail.by_schema import schema_location
-from ktui.tui.views.tail.elsewhere import open_trace_form
 from ktui.tui.views.tail.export import export_records
-from ktui.tui.views.tail.list_and_record import ListAndRecord
-from ktui.tui.views.tail.reading import (
+from ktui.tui.views.tail.read_options import (
     create_decoder,
     default_start,
     parse_rate_limit,
@@ -50,6 +47,9 @@ from ktui.tui.views.tail.record_text import (
 )
 from ktui.tui.views.tail.record_view import RecordCommand, RecordScreen
 from ktui.tui.views.tail.run import HIDDEN_TIMEOUT_S, TailRun, can_restart_cheaply, resume_position
+from ktui.tui.views.tail.schema_links import schema_location
+from ktui.tui.views.tail.split_pane import ListAndRecord
+from ktui.tui.views.tail.trace_form import open_trace_form
 from ktui.tui.views.view import View
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel

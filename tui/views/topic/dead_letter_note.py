@@ -10,10 +10,10 @@ from textual.widget import Widget
 from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
 from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.dead_letters import SCREEN
+from ktui.tui.resources.dead_letters import SCREEN
 from ktui.tui.text.dead_letters import describe_dead_letter_topic
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.fresh_reader import PeriodicReader
+from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:

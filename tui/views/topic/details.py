@@ -13,7 +13,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.views.fresh_reader import PeriodicReader
+from ktui.tui.views.periodic_reader import PeriodicReader
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.groups.model import GroupDetail
-from ktui.adapters.groups.view import GroupsSnapshot
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.group_cells import group_state, state_cell
 from ktui.tui.cells.lag_cells import READING, catch_up_cell, lag_cell, status_cell, time_lag_cell, trend_cell
 from ktui.tui.text.formats import UNKNOWN, number

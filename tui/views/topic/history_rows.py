@@ -10,11 +10,11 @@ from typing import Final
 
 from ktui.adapters.timeline.changes import ChangeBlock
 from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, UNCLEAN, EventKind
-from ktui.adapters.timeline.story import EventGroup, TimelineSnapshot
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.event_words import describe_entry, entry_tone, event_group_title, format_entry_time
+from ktui.tui.text.events import describe_entry, entry_tone, event_group_title, format_entry_time
 from ktui.tui.views.events.rows import EventTimeFormat
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone

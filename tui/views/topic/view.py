@@ -8,9 +8,9 @@ from textual import on
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.groups.view import GroupInterest
+from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui.actions.commands import BY_NAME
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
@@ -20,7 +20,7 @@ from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.tui.views.topic.dead_letter_note import DeadLetterNote
 from ktui.tui.views.topic.details import DetailsReader
-from ktui.tui.views.topic.facts import summary_lines, title
+from ktui.tui.views.topic.summary import summary_lines, title
 from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import Line, TextRun, Tone

@@ -9,24 +9,24 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangePaths
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.operations.delete_topics import DeleteTopicsOperation
-from ktui.adapters.changes.operator import ChangePaths
-from ktui.adapters.changes.spec import CreateTopic, to_broker_value
+from ktui.adapters.changes.topic_spec import CreateTopic, to_broker_value
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.definition import newest_definition
-from ktui.adapters.changes.topics.several import MAX_BULK_TOPICS
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.common.errors import AdapterError
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
-from ktui.tui.console.asking import run_on_feed
+from ktui.tui.actions.selection import Selection
+from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.dialogs.asking import run_form_flow
 from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.dialogs.form_flow import run_form_flow
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost
 from ktui.tui.dialogs.records.produce_form import ProduceForm
-from ktui.tui.kinds.brokers import SelectedBroker
+from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.views.messages import Navigate, TopicGone
 from ktui.tui.views.topics.create_topic import CreateTopicForm, SourceTopic
 from ktui.tui.views.topics.delete_topic import DeleteTopicDialog

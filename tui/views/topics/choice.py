@@ -11,8 +11,8 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import RATE
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.records import tail_filter
 from ktui.tui.lists.slices import Steps
+from ktui.tui.resources.records import tail_filter
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HelpPage

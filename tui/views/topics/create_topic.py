@@ -12,7 +12,7 @@ from textual.binding import Binding, BindingType
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.changes.shell import format_create_command
-from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.create_fields import (
     CREATE_FIELDS,
     DEDICATED_CONFIG_FIELDS,
@@ -28,16 +28,16 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
-from ktui.tui.console.asking import run_on_feed
+from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_form import input_spec
-from ktui.tui.dialogs.settings_help import config_help_text
+from ktui.tui.dialogs.config_help import config_help_text
 from ktui.tui.text.formats import UNKNOWN, duration_ms
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topics import new_topic
 from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldSpec
-from ktui.widgets.forms.typed_fields import LinesInput
+from ktui.widgets.forms.inputs import LinesInput
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 if TYPE_CHECKING:

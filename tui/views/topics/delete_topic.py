@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.changes.plan import ChangePlan, TopicImpact
-from ktui.adapters.changes.spec import DeleteTopic
+from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.change_plan import refusal_lines, target_line, warning_lines

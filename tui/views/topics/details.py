@@ -14,21 +14,21 @@ from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
 from ktui.adapters.dead_letters.names import has_dead_letter_name
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.cells.rates import OF_PARTITIONS, RateRenderer, shared_scale_max
-from ktui.tui.lists.classes import unhealthy_partition_indexes
+from ktui.tui.lists.partition_health import unhealthy_partition_indexes
 from ktui.tui.text.formats import UNKNOWN, counted, first_few, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.overview.traffic import SPANS_S
 from ktui.tui.views.partitions import rows as partition_rows
 from ktui.tui.views.topic import group_rows
-from ktui.tui.views.topics.readers import UNKNOWN_CONSUMERS, ConsumerIndex, TopicConsumer
+from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex, TopicConsumer
+from ktui.tui.views.topics.last_write_times import LastWrites
 from ktui.tui.views.topics.rows import retention_label
-from ktui.tui.views.topics.written import LastWrites
 from ktui.widgets.charts.area_chart import AreaData, area_chart
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.sparklines import Glyphs

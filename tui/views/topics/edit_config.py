@@ -6,13 +6,13 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.changes.spec import parse_configs, to_broker_value
+from ktui.adapters.changes.topic_spec import parse_configs, to_broker_value
 from ktui.adapters.changes.topics.configs import SETTINGS, ConfigOwner
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigType, ConfigValue
 from ktui.adapters.common.errors import ConfigError
 from ktui.aliases import method_aliases
 from ktui.tui.dialogs.change_form import input_spec
-from ktui.tui.dialogs.settings_help import config_help_text
+from ktui.tui.dialogs.config_help import config_help_text
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormScreen, Values
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec

@@ -11,8 +11,8 @@ from textual.widget import Widget
 from ktui.adapters.common.errors import NotSupportedError
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.views.fresh_reader import PeriodicReader
-from ktui.tui.views.topics.written import LastWrites
+from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.topics.last_write_times import LastWrites
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster

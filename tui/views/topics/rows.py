@@ -10,10 +10,10 @@ from typing import Final, NamedTuple, Protocol
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.problems.book import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates.keys import BytesRate
-from ktui.adapters.rates.view import EMPTY_RATES, RatesSnapshot
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
@@ -24,14 +24,14 @@ from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import SortKey, health_sort_key, sort_topics
-from ktui.tui.text.faults import missing_value_text
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
+from ktui.tui.text.labels import topic_health_text
+from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.words import topic_health_text
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
-from ktui.tui.views.topic.deletion_waits import BEING_DELETED, describe_deletion
-from ktui.tui.views.topics.readers import UNKNOWN_CONSUMERS, ConsumerIndex
-from ktui.tui.views.topics.written import LastWrites
+from ktui.tui.views.topic.deletion_status import BEING_DELETED, describe_deletion
+from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
+from ktui.tui.views.topics.last_write_times import LastWrites
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 

@@ -13,12 +13,12 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS, RateRenderer
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.cut_off import find_interrupted_topics
-from ktui.tui.lists.kept_order import CachedOrder
+from ktui.tui.lists.cached_order import CachedOrder
+from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import Steps
@@ -30,10 +30,10 @@ from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.topics import rows
+from ktui.tui.views.topics.consumers import ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
 from ktui.tui.views.topics.last_writes import LastWriteReader
-from ktui.tui.views.topics.newest import NewestRecords
-from ktui.tui.views.topics.readers import ConsumerIndexer
+from ktui.tui.views.topics.newest_records import NewestRecords
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from ktui.adapters.acls.model import ScramUser
-from ktui.adapters.acls.questions import fetch_users
-from ktui.tui.actions.selected import Selection
-from ktui.tui.kinds.users import SelectedUser
+from ktui.adapters.acls.queries import fetch_users
+from ktui.tui.actions.selection import Selection
+from ktui.tui.resources.users import SelectedUser
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.users import rows

@@ -162,7 +162,9 @@ class PartitionColumns:
 
 
 def _replica_set_columns(block: bytes, shape: PartitionsShape) -> list[bytes] | None:
-    """Compute the result of `ReplicaArrayCache.columns` from whole columns, or return None if each row needs a lookup."""
+    """Compute the result of `ReplicaArrayCache.columns` from whole columns, or return None if each row needs a
+    lookup.
+    """
     if shape.is_loose:
         return None
     columns = [intern_replica_column(block, offset, shape.stride, size) for offset, size in shape.arrays]

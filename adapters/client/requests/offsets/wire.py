@@ -74,7 +74,9 @@ def offsets_format(version: int) -> OffsetsFormat:
 
 
 def version_for(offered: VersionRange | None) -> int:
-    """Return the highest ListOffsets version that the node and ktui support. Raises NotSupportedError if there is none."""
+    """Return the highest ListOffsets version that the node and ktui support. Raises NotSupportedError if there is
+    none.
+    """
     if offered is None:
         raise NotSupportedError("the server does not support ListOffsets")
     version = min(offered.highest, HIGHEST)

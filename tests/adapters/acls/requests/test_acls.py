@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
-from ktui.adapters.acls.questions import has_no_authorizer
+from ktui.adapters.acls.queries import has_no_authorizer
 from ktui.adapters.acls.requests.acls import create_acls, delete_acls, describe_acls
 from ktui.adapters.acls.requests.client_quotas import describe_quotas
 from ktui.adapters.acls.requests.scram_users import (

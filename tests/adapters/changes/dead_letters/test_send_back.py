@@ -12,9 +12,9 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.dead_letters.choice import SendBack
+from ktui.adapters.changes.dead_letters.selection import SendBack
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.codec import ApiKey

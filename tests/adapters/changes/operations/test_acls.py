@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.acls.model import AclEntry
-from ktui.adapters.changes.acls.rule_fields import acl_command_args
+from ktui.adapters.changes.acls.acl_fields import acl_command_args
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.create_acls import CreateAcls
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls

@@ -6,8 +6,8 @@ from collections.abc import Callable, Mapping
 
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui.adapters.changes.operator import ChangeExecutor
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE, LEADER_REPLICAS
 from ktui.adapters.client.connections.codec import ApiKey

@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.create_connector import CreateConnector
 from ktui.adapters.changes.operations.edit_connector import EditConnector
 from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
 from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.secret import Secret

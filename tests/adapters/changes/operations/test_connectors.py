@@ -9,14 +9,14 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.delete_connector import DeleteConnector
 from ktui.adapters.changes.operations.pause_connector import PauseConnector
 from ktui.adapters.changes.operations.restart_connector import RestartConnector
 from ktui.adapters.changes.operations.resume_connector import ResumeConnector
 from ktui.adapters.changes.operations.stop_connector import StopConnector
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.web_address import parse_web_address

@@ -12,7 +12,7 @@ from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui.adapters.changes.spec import DeleteTopic
+from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (

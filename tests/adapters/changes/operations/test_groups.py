@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.groups.readers import ReadingGroup, find_consuming_groups
 from ktui.adapters.changes.groups.reset_change import (
     PlannedOffset,
@@ -22,10 +23,9 @@ from ktui.adapters.changes.groups.reset_change import (
 from ktui.adapters.changes.operations.delete_group import DeleteGroup
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
-from ktui.adapters.changes.spec import DeleteTopic
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.decoded_text import RecordPart

@@ -9,8 +9,8 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.produce import Produce, Records
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.client.connections.config import ConnectionConfig

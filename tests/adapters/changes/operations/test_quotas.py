@@ -10,9 +10,9 @@ import click
 import pytest
 
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.delete_quota import DeleteQuota
 from ktui.adapters.changes.operations.set_quota import SetQuota
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState
 from ktui.adapters.changes.quotas.quota_fields import limits_from_values
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for

@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.reassign import Reassign
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
-from ktui.adapters.changes.reassignments import arrival
+from ktui.adapters.changes.reassignments import completion
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import NoResponseError, NothingToDoError, RequestError, UnknownOutcomeError
@@ -118,7 +118,7 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     cluster.arrive(*ORDERS)
     assert (await task).is_done
 
-    monkeypatch.setattr(arrival, "_OUTAGE_WAIT_FACTOR", 0)
+    monkeypatch.setattr(completion, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(
@@ -134,7 +134,7 @@ async def test_a_move_without_a_throttle_that_is_lost_from_sight_names_none(
     def silent(_request: Any) -> Any:
         raise NoResponseError("broker 1: no answer")
 
-    monkeypatch.setattr(arrival, "_OUTAGE_WAIT_FACTOR", 0)
+    monkeypatch.setattr(completion, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(UnknownOutcomeError, match=r"The reassignments continue on the cluster\.$"):

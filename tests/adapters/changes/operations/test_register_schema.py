@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.register_schema import RegisterSchema
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import RequestError, UnknownOutcomeError
 from ktui.adapters.schemas.subjects import SubjectRegistry

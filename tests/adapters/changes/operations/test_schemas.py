@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.delete_schema import DeleteSchema
 from ktui.adapters.changes.operations.register_schema import RegisterSchema
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, ConnectionLostError, RequestError
 from ktui.adapters.records.decoding.registry_client import RegistryError

@@ -7,9 +7,9 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.delete_user import DeleteUser
 from ktui.adapters.changes.operations.set_user import SetUser
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig

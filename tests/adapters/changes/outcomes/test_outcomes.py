@@ -15,21 +15,21 @@ from unittest.mock import patch
 
 import pytest
 
-from ktui.adapters.changes import endings
-from ktui.adapters.changes import operator as gate
+from ktui.adapters.changes import evidence as endings
+from ktui.adapters.changes import executor as gate
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.endings import ChangeEvidence
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.produce import Produce, ProduceProgress
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.set_user import SetUser
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
 from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.users.credentials import MECHANISMS
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, GuardError, RequestError, UnknownOutcomeError
 from ktui.adapters.common.secret import Secret

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.definition import load_definition, newest_definition
 from ktui.adapters.common.errors import ConfigError
 

@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.changes.admin import TopicDefaults
-from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.changes.topics.warnings import create_warnings
 
 

@@ -8,8 +8,8 @@ import pytest
 from aiokafka.record.default_records import DefaultRecordBatch
 
 from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
-from ktui.adapters.client.batches.plain_records import read_plain_records
-from ktui.adapters.client.batches.walk import parse_batches
+from ktui.adapters.client.batches.python_reader import read_plain_records
+from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import batch_size
 

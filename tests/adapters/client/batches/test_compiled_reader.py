@@ -17,8 +17,8 @@ from ktui.adapters.client.batches.compiled_reader import (
     is_intact,
     iter_record_chunks,
 )
-from ktui.adapters.client.batches.plain_records import read_plain_records
-from ktui.adapters.client.batches.walk import HEADER_BYTES, parse_batches
+from ktui.adapters.client.batches.python_reader import read_plain_records
+from ktui.adapters.client.batches.record_batch import HEADER_BYTES, parse_batches
 from ktui.adapters.client.protocol.compression import decompress
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, ProtocolError
 from tests.adapters.records.reading.made_batches import Made, batch, legacy, oracle, signed, some_records

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.certificate_times import CertificateValidity
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections.connection import ConnectionOpener

@@ -9,7 +9,7 @@ from functools import partial
 
 import pytest
 
-from ktui.adapters.authentication.certificate_times import CertificateValidity
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.client.connections import backoff
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane

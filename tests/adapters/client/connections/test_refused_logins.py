@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication import cluster_logins
+from ktui.adapters.authentication import login_limiter
 from ktui.adapters.authentication.client_properties import parse_security, read_security
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.connection import ConnectionOpener
@@ -243,7 +243,7 @@ async def test_a_controller_that_hung_in_its_logins_is_there_again_when_it_answe
 async def test_a_broker_that_hangs_in_a_login_does_not_hold_up_the_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(cluster_logins, "TURN_TIMEOUT_S", 0.01)
+    monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("old", brokers=3)
     cluster.nodes[0].answers[AUTHENTICATE] = lambda asked: None
     async with cluster.reached_by(login("old")):
@@ -257,7 +257,7 @@ async def test_a_broker_that_hangs_in_a_login_does_not_hold_up_the_others(
 
 
 async def test_brokers_that_are_slow_to_refuse_refuse_three_times(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(cluster_logins, "TURN_TIMEOUT_S", 0.01)
+    monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("new", brokers=8)
     asked: list[Asked] = []
     for node in cluster.nodes:

@@ -13,10 +13,14 @@ import cramjam
 import pytest
 
 from ktui.adapters.client.batches.compiled_reader import iter_record_chunks
-from ktui.adapters.client.batches.walk import parse_batches
+from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.client.protocol import compression as codecs
-from ktui.adapters.client.protocol.compression import MAX_DECOMPRESSED_BYTES, BatchTooLargeError, decompress
-from ktui.adapters.client.protocol.decompressed_size import max_decompressed_size
+from ktui.adapters.client.protocol.compression import (
+    MAX_DECOMPRESSED_BYTES,
+    BatchTooLargeError,
+    decompress,
+    max_decompressed_size,
+)
 from ktui.adapters.common.errors import AdapterError, ProtocolError
 from tests.adapters.records.reading.made_batches import Made, batch, legacy
 

@@ -7,8 +7,10 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.requests.log_messages import FETCH, FETCH_SNAPSHOT, NO_NODE_ID
 from ktui.adapters.client.requests.metadata_log import (
+    FETCH,
+    FETCH_SNAPSHOT,
+    NO_NODE_ID,
     FetchedLog,
     Leader,
     LeaderMovedError,

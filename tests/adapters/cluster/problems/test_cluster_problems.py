@@ -17,7 +17,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.partitions import build_table
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import ProblemImpact, ProblemKind, Severity
 from tests.adapters.cluster.clusters import broker, partition, topic
 

@@ -19,9 +19,9 @@ from ktui.adapters.cluster.model import (
     QuorumReplica,
     ReadFailure,
 )
-from ktui.adapters.live.problems import ProblemDetector
-from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import ProblemImpact, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from tests.adapters.cluster.clusters import broker
 
 

@@ -7,9 +7,9 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, BrokerState, ClusterSnapshot, ReadFailure
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
-from ktui.tui.problems.words import problem_title, shell_step
+from ktui.tui.problems.descriptions import problem_title, shell_step
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2, zookeeper
 
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from ktui.adapters.groups.causes.churn import WINDOW_S, flapping_members
 from ktui.adapters.groups.causes.facts import OffsetMove, PartitionFacts
 from ktui.adapters.groups.causes.history import HISTORY_WINDOW_S, GroupPartitionHistory, MemberHistory
-from ktui.adapters.groups.causes.pace import written_per_s
-from ktui.adapters.groups.causes.restless import WINDOW_S, flapping_members
+from ktui.adapters.groups.causes.throughput import written_per_s
 from ktui.adapters.groups.model import GroupDescription, Member
 
 

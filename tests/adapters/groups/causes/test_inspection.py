@@ -9,11 +9,11 @@ from typing import Any
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.groups.causes import inspection
 from ktui.adapters.groups.causes.facts import GroupFacts
+from ktui.adapters.groups.causes.inconclusive import is_inconclusive
 from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from ktui.adapters.groups.causes.unsettled import is_inconclusive
-from ktui.adapters.groups.past.commits import Commits
-from ktui.adapters.groups.past.model import GroupLog
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import GroupLog
 from tests.adapters.client.connections.stub import METADATA, running
 from tests.adapters.groups import coordinators
 from tests.adapters.groups.coordinators import COMMITTED, RANGES, TOPIC, Coordinator, pool_of, snapshot_of

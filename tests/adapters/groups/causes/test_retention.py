@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 import pytest
 
-from ktui.adapters.groups.causes.closer import RetentionLimits, parse_retention_limits
+from ktui.adapters.groups.causes.inspector import RetentionLimits, parse_retention_limits
 
 SEGMENT = {"segment.bytes": "100"}
 

@@ -25,8 +25,8 @@ from ktui.adapters.groups.causes.finding import (
     StuckRecordEvidence,
     ThroughputEvidence,
 )
+from ktui.adapters.groups.causes.inconclusive import is_inconclusive
 from ktui.adapters.groups.causes.rules import diagnose_lag
-from ktui.adapters.groups.causes.unsettled import is_inconclusive
 from tests.adapters.groups.causes.made_facts import (
     NOW,
     TOPIC,

@@ -19,9 +19,9 @@ from ktui.adapters.cluster.partitions import build_table, partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
-from ktui.adapters.rates.sampling.offsets_line import OffsetsChannel
+from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannel
 from ktui.adapters.rates.sampling.poller import RatesPoller
-from ktui.adapters.rates.view import RatesSnapshot
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from tests.adapters.client.connections.stub import Asked, Stub, running
 from tests.adapters.client.requests.offsets.answers import Row, answer
 from tests.adapters.cluster.clusters import partition

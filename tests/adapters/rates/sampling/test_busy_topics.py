@@ -4,7 +4,7 @@ from collections.abc import Collection
 
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.sampling.busy_topics import IDLE_S, SMALL_CLUSTER_PARTITIONS, BusyTopics
-from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.samples import topic
 
 

@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 
 from ktui.adapters.common.errors import ConfigError, NoResponseError, ProtocolError
-from ktui.adapters.rates.sampling.http_counters import MetricsEndpoint
+from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from tests.adapters.rates.test_metrics_text import STRIMZI
 
 

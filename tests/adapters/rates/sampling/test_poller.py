@@ -19,7 +19,7 @@ from ktui.adapters.rates.sampling import idle_poller as quiet
 from ktui.adapters.rates.sampling import offsets_requests
 from ktui.adapters.rates.sampling import poller as module
 from ktui.adapters.rates.sampling.busy_topics import SMALL_CLUSTER_PARTITIONS
-from ktui.adapters.rates.sampling.offsets_line import LeaderOffsetsRequest, RawOffsetsResponse
+from ktui.adapters.rates.sampling.offsets_channel import LeaderOffsetsRequest, RawOffsetsResponse
 from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES
 from tests.adapters.rates.sampling.leaders import topic, watched
 from tests.support.patience import PATIENCE_S

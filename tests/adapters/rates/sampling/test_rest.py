@@ -11,10 +11,10 @@ import pytest
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.sampling import idle_poller as quiet
-from ktui.adapters.rates.sampling import offsets_line
+from ktui.adapters.rates.sampling import offsets_channel
 from ktui.adapters.rates.sampling import poller as module
 from ktui.adapters.rates.sampling.busy_topics import SMALL_CLUSTER_PARTITIONS
-from ktui.adapters.rates.sampling.offsets_line import (
+from ktui.adapters.rates.sampling.offsets_channel import (
     BACKOFF_AFTER_FAILURES,
     LeaderOffsetsRequest,
     RawOffsetsResponse,
@@ -22,7 +22,7 @@ from ktui.adapters.rates.sampling.offsets_line import (
 from ktui.adapters.rates.sampling.poller import SETTLED_TICKS
 from ktui.adapters.rates.store import Tick
 from ktui.adapters.rates.totals import MAX_MISSED_SAMPLES
-from ktui.adapters.rates.track import TopicRateTracker
+from ktui.adapters.rates.tracker import TopicRateTracker
 from tests.adapters.rates.sampling.leaders import topic, watched
 from tests.support.patience import PATIENCE_S
 
@@ -81,7 +81,7 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
 async def test_where_no_leader_answers_nothing_is_prepared_for_them_and_they_are_tried_now_and_then(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(offsets_line, "BACKOFF_S", 3600.0)
+    monkeypatch.setattr(offsets_channel, "BACKOFF_S", 3600.0)
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
         cluster.state.watched = frozenset({"t00000", "t00001", "t00002"})

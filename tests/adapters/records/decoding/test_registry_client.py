@@ -9,7 +9,6 @@ from uuid import UUID
 import pytest
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart
-from ktui.adapters.records.again.opening import create_resend_draft
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.registry_client import (
     RegistryClient,
@@ -17,6 +16,7 @@ from ktui.adapters.records.decoding.registry_client import (
     RegistryResponseLostError,
 )
 from ktui.adapters.records.decoding.schemas import SchemaRegistry, UnavailableSchema
+from ktui.adapters.records.resend.loader import create_resend_draft
 from tests.adapters.records.decoding.stub_registry import GENERATIONS, Generation, StubRegistry
 from tests.adapters.records.decoding.test_decoder import framed
 from tests.support.records import record

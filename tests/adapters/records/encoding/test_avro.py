@@ -14,7 +14,7 @@ from ktui.adapters.common.exact_json import parse_json
 from ktui.adapters.records.decoding.avro import create_reader
 from ktui.adapters.records.decoding.registry_client import ReferencedSchema, Schema
 from ktui.adapters.records.encoding.avro import create_encoder
-from ktui.adapters.records.encoding.misfit import SchemaMismatchError
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
 
 
 def record(**fields: object) -> dict[str, Any]:

@@ -6,8 +6,8 @@ import pytest
 
 from ktui.adapters.common.exact_json import parse_json
 from ktui.adapters.records.decoding.registry_client import ReferencedSchema, Schema
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
 from ktui.adapters.records.encoding.json_schema import create_encoder
-from ktui.adapters.records.encoding.misfit import SchemaMismatchError
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 
 ITEM = Schema(

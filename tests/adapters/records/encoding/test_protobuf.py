@@ -9,7 +9,7 @@ from ktui.adapters.common.exact_json import parse_json
 from ktui.adapters.records.decoding.proto_text import parse_proto
 from ktui.adapters.records.decoding.protobuf import create_reader
 from ktui.adapters.records.decoding.registry_client import Schema
-from ktui.adapters.records.encoding.misfit import SchemaMismatchError
+from ktui.adapters.records.encoding.errors import SchemaMismatchError
 from ktui.adapters.records.encoding.protobuf import create_encoder
 
 TEXT = """

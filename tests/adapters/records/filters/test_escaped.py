@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from tests.adapters.records.reading.made_batches import Made, batch
 from tests.adapters.records.reading.test_scan import Wanted, job, scanned
 

@@ -6,9 +6,8 @@ import random
 
 import pytest
 
-from ktui.adapters.records.filters import native_search
-from ktui.adapters.records.filters.native_search import is_surely_absent
-from ktui.adapters.records.filters.needles import find_last
+from ktui.adapters.records.filters import needles
+from ktui.adapters.records.filters.needles import find_last, is_surely_absent
 
 
 @pytest.mark.thorough_except("bytes")
@@ -37,8 +36,8 @@ def test_other_libraries_are_not_asked(told: str | Exception | None, monkeypatch
             raise told
         return told
 
-    native_search._load_glibc.cache_clear()
-    monkeypatch.setattr(native_search.os, "confstr", confstr)
+    needles._load_glibc.cache_clear()
+    monkeypatch.setattr(needles.os, "confstr", confstr)
     assert not is_surely_absent(bytes(100_000), b"needle", 0, 100_000)
     monkeypatch.undo()
-    native_search._load_glibc.cache_clear()
+    needles._load_glibc.cache_clear()

@@ -7,7 +7,7 @@ from uuid import UUID
 
 import pytest
 
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.filters.traces import Trace, extract_traces
 from tests.support.records import record
 

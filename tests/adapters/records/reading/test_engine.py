@@ -9,15 +9,15 @@ import pytest
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.records.reading import around
 from ktui.adapters.records.reading import engine as engine_module
+from ktui.adapters.records.reading import nearby
+from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.engine import TailEngine
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.record_buffer import RecordBuffer
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_view import StopReason
 from tests.support.clusters.log_cluster import LogCluster
 
 UNASKED: Final[Any] = None
@@ -87,9 +87,9 @@ async def test_the_last_records_are_those_next_to_the_end(
     for _ in range(1_000):
         log.append([(None, b"v")])
         log.append_gap(1)
-    monkeypatch.setattr(around, "_FETCH_BYTES", records_per_response * len(log.batches[0].data))
+    monkeypatch.setattr(nearby, "_FETCH_BYTES", records_per_response * len(log.batches[0].data))
     reader = PartitionReader(cluster.client, cluster.topic("t"), read_committed=True)
-    found = await around.NearbyRecords(reader, 0).last(range(2_000), 300)
+    found = await nearby.NearbyRecords(reader, 0).last(range(2_000), 300)
     assert [record.offset for record in found] == list(range(2_000 - 2 * count, 2_000, 2))
 
 

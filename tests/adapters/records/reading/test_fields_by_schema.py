@@ -13,9 +13,9 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.records.decoding.json_values import ValueJsonDecoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordBuffer
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.reading.start import LiveTail
 from ktui.adapters.records.tail_spec import TailSpec
@@ -51,7 +51,7 @@ def record_set() -> bytes:
 
 async def given(run: TailContext) -> list[int]:
     """The offsets that match, as a reader takes the steps."""
-    from ktui.adapters.client.batches.walk import parse_batches
+    from ktui.adapters.client.batches.record_batch import parse_batches
 
     data = record_set()
     for found in scan(ScanJob("t", 0, data, parse_batches(data, 0, len(data)), 0, None, None), run):

@@ -12,14 +12,14 @@ from ktui.adapters.client.batches.compiled_reader import has_schema_keys
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordBuffer
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import scan
 from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
-from ktui.adapters.records.reading.unread import (
+from ktui.adapters.records.reading.undecodable import (
     KEYS_AS_BYTES,
     NO_JSON,
     NO_REGISTRY,

@@ -8,14 +8,14 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.parsing import safe_regex
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.start import LiveTail
 from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
-from ktui.adapters.records.tail_view import StopReason, TailSnapshot
-from ktui.adapters.typed import expressions
 from tests.adapters.records.reading.test_fields_by_schema import Unconnected
 from tests.support.patience import PATIENCE_S
 
@@ -74,7 +74,7 @@ async def test_a_tail_that_has_ended_shows_what_another_filter_leaves_of_it() ->
 async def test_a_filter_that_would_never_end_says_so_and_leaves_what_is_kept(
     has_ended: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(expressions, "BACKGROUND_TIMEOUT_S", 0.1)
+    monkeypatch.setattr(safe_regex, "BACKGROUND_TIMEOUT_S", 0.1)
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
     await tail._context.deliver([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a" * 60)])

@@ -9,22 +9,22 @@ from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
 from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep
+from ktui.adapters.parsing import safe_regex
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.filters.conditions import InTimeRange
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading import reader as reader_module
+from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.reader import BrokerReader
 from ktui.adapters.records.reading.record_buffer import RecordBuffer
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import ScanStep
-from ktui.adapters.records.reading.unread import NO_TIME
+from ktui.adapters.records.reading.undecodable import NO_TIME
+from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
-from ktui.adapters.records.tail_view import StopReason
-from ktui.adapters.typed import expressions
-from ktui.adapters.typed.expressions import RegexTimeoutError
-from ktui.adapters.typed.json_fields import EvaluationPendingError
 from tests.adapters.records.reading.made_batches import Made, batch, legacy
 from tests.support.patience import PATIENCE_S
 
@@ -87,7 +87,7 @@ async def test_records_without_a_time_are_told_where_one_is_wanted(magic: int) -
 async def test_an_expression_that_would_never_end_ends_the_tail(
     text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(expressions, "BACKGROUND_TIMEOUT_S", 0.1)
+    monkeypatch.setattr(safe_regex, "BACKGROUND_TIMEOUT_S", 0.1)
     long = b"a" * 60
     run, cursor, reader = of_one()
     run.spec = TailSpec("t", EARLIEST, parse_filter(text, 0))
@@ -100,7 +100,7 @@ async def test_an_expression_that_would_never_end_ends_the_tail(
 
 async def test_what_takes_long_in_some_values_is_found_all_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
     """Beside the loop; no record is looked at twice."""
-    monkeypatch.setattr(expressions, "SEARCH_TIMEOUT_S", 1e-6)
+    monkeypatch.setattr(safe_regex, "SEARCH_TIMEOUT_S", 1e-6)
     settled: list[int] = []
     settle = RegexTimeoutError.retry_search
     monkeypatch.setattr(

@@ -3,7 +3,7 @@ from __future__ import annotations
 import asyncio
 import random
 
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
 from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue

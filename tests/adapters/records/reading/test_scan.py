@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
-from ktui.adapters.client.batches.walk import parse_batches
+from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.records.reading.made_batches import Made, batch, legacy, some_records

@@ -13,15 +13,15 @@ import pytest
 
 from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.reading import time_order
-from ktui.adapters.records.reading.handing_on import deliver_records, silent_partitions_message
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.delivery import deliver_records, silent_partitions_message
 from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
 from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.time_order import TimestampMerger
 from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST
-from ktui.adapters.records.tail_view import StopReason
 from tests.support.patience import PATIENCE_S
 
 

@@ -11,9 +11,9 @@ import pytest
 from ktui.adapters.client.batches.compiled_reader import has_schema_values
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordBuffer
-from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import scan
 from ktui.adapters.records.reading.start import make_filter_adapter, registry_for
 from ktui.adapters.records.tail_spec import TailSpec

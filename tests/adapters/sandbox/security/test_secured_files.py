@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.authentication.certificate_times import client_certificate_validity
+from ktui.adapters.authentication.certificate_validity import client_certificate_validity
 from ktui.adapters.authentication.client_properties import read_security
 from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, TlsSettings
 from ktui.adapters.authentication.tls import create_ssl_context

@@ -14,7 +14,7 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
 from ktui.adapters.zookeeper.connection import session as session_module
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
-from ktui.adapters.zookeeper.connection.port import SessionState
+from ktui.adapters.zookeeper.connection.protocol import SessionState
 from ktui.adapters.zookeeper.connection.reads import ZNodeReader
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.wire import MULTI_READ, NO_AUTH, NO_NODE, decode_nodes

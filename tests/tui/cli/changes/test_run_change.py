@@ -12,7 +12,7 @@ import pytest
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import OPERATIONS
 from ktui.adapters.common.errors import WrongClusterError
-from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.topics import TopicsPoller
 from tests.support.clusters.foreign import Foreign
 from tests.support.live import target

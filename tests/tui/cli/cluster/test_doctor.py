@@ -14,9 +14,9 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.live.checkup import ClusterPermissionsCheck, ConnectionCheck, check_connection
+from ktui.adapters.live.diagnostics import ClusterPermissionsCheck, ConnectionCheck, check_connection
 from ktui.tui.cli.cluster.doctor_text import finding_lines, guard_lines
-from ktui.tui.profiles.redacted import redact_config
+from ktui.tui.profiles.redaction import redact_config
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.strangers import closed_port
 from tests.tui.cli.cluster.test_status_all import status as run_with_config

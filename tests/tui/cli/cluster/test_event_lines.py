@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Iterator
 
 import pytest
 
-from ktui.adapters.typed.moments import iso_utc
+from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.tui.cli.cluster.event_lines import GroupedEventPrinter, JsonEventPrinter
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, without

@@ -14,6 +14,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import NO_BROKER, NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
 from ktui.tui.cli.cluster import status
+from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_json import count_unhealthy_partitions, status_document, unhealthy_partitions
 from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.calls import calls_of
@@ -49,22 +50,22 @@ def test_brokers_that_do_not_answer_are_not_called_up() -> None:
     lines = status_lines(unanswered, limit=None)
     assert "Brokers     0 of 3 responding; the details below may be out of date" in lines
     assert sum("no response" in line for line in lines) == 3
-    assert status.health_exit_code(small()) == 0
-    assert status.health_exit_code(unanswered) == 1
+    assert health_exit_code(small()) == 0
+    assert health_exit_code(unanswered) == 1
 
 
 def test_a_picture_that_is_not_whole_proves_only_what_is_bad() -> None:
     partial = replace(
         small(), is_partial=True, faults=(ReadFailure("reassignments", "cluster", "late", NOW),)
     )
-    assert status.health_exit_code(partial) == 2
-    assert status.health_exit_code(replace(partial, controller=None)) == 2
+    assert health_exit_code(partial) == 2
+    assert health_exit_code(replace(partial, controller=None)) == 2
     assert status_document(partial, limit=None)["complete"] is False
     assert status_document(small(), limit=None)["complete"] is True
     lines = status_lines(partial, limit=None)
     assert "INCOMPLETE: timed out before all data was read. Try a longer --timeout." in lines
     assert "  reassignments (cluster): late" in lines
-    assert status.health_exit_code(replace(without_broker_2(small()), is_partial=True)) == 1
+    assert health_exit_code(replace(without_broker_2(small()), is_partial=True)) == 1
 
 
 def test_a_cluster_that_died_is_not_shown_as_it_was(
@@ -90,7 +91,7 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
         return told
 
     cluster.snapshot, cluster.as_reached, cluster.with_internal_topics = snapshot, as_reached, as_reached
-    monkeypatch.setattr("ktui.adapters.live.one_round.open_cluster", open_cluster)
+    monkeypatch.setattr("ktui.adapters.live.oneshot.open_cluster", open_cluster)
     monkeypatch.setattr("ktui.adapters.polling.head_start.prefetch_metadata", nobody_asked)
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))
     with pytest.raises(asyncio.CancelledError):

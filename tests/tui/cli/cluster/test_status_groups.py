@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.groups import lag
-from ktui.adapters.live.problems import ProblemDetector
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.cli.cluster.status_groups import check_groups
 from tests.adapters.changes.operations.test_groups import assignment

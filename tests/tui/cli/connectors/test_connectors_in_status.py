@@ -15,7 +15,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.live import one_round
+from ktui.adapters.live import oneshot
 from ktui.tui.cli.cluster import status_connectors
 from ktui.tui.cli.cluster.status import _run_status
 from tests.adapters.changes.answering_link import AnsweringLink
@@ -56,7 +56,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, 
             with_internal_topics=as_reached, as_reached=as_reached, snapshot=snapshot, silence=None, pool=pool
         )
 
-    monkeypatch.setattr(one_round, "open_cluster", open_cluster)
+    monkeypatch.setattr(oneshot, "open_cluster", open_cluster)
     return told
 
 

@@ -63,7 +63,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(group_reading, "GroupReader", Reader)
     monkeypatch.setattr(listing, "open_cluster", open_cluster)
     monkeypatch.setattr(listing, "GroupLister", Reader)
-    monkeypatch.setattr("ktui.adapters.groups.one_look.GroupReader", Reader)
+    monkeypatch.setattr("ktui.adapters.groups.oneshot.GroupReader", Reader)
 
 
 def document(capsys: pytest.CaptureFixture[str]) -> Any:

@@ -10,14 +10,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.changes.operator import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
-from ktui.adapters.changes.reassignments.wanted import (
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.reassignments.request import (
     ReassignmentRequest,
     parse_assignments,
     parse_partitions,
 )
-from ktui.adapters.changes.watch import WaitPolicy
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, ClusterSnapshot, ReadFailure
 from ktui.adapters.common.errors import ConfigError, RequestError

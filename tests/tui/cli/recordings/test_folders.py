@@ -8,16 +8,16 @@ import pytest
 
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.recordings.folders.writer import RecordingDirectory, RecordingRetention
+from ktui.adapters.recordings.directories.writer import RecordingDirectory, RecordingRetention
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.tui.application.app import KtuiApp
-from ktui.tui.application.earlier import run_with_replays
-from ktui.tui.console.past import OpenedRecording, open_recording_at
+from ktui.tui.application.replay_switch import run_with_replays
+from ktui.tui.console.recordings import OpenedRecording, open_recording_at
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.text.times import TimeFormatter
 from tests.adapters.cluster.histories import BEGAN
-from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, incident
+from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster, incident
 from tests.tui.cli.test_root import ktui
 from tests.tui.scripted_feed import ScriptedFeed
 

@@ -15,10 +15,10 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import RecordTooLargeError, record_size_limit
-from ktui.tui.cli.records import produce, producing
-from ktui.tui.cli.records.input_lines import InputRecords
+from ktui.tui.cli.records import produce, produce_runner
 from ktui.tui.cli.records.produce import build_line_parser
-from ktui.tui.cli.records.written_by import RegistryOptions
+from ktui.tui.cli.records.produce_runner import InputRecords
+from ktui.tui.cli.records.registry_options import RegistryOptions
 from ktui.tui.cli.root import command_line
 from ktui.tui.profiles.config import config_path
 from tests.support.patience import PATIENCE_S
@@ -191,7 +191,7 @@ def test_only_a_registry_that_was_typed_is_written_by(
     def write(*_: object, by: RegistryOptions | None, **others: object) -> None:
         asked.append(by)
 
-    monkeypatch.setattr(producing, "produce_lines", write)
+    monkeypatch.setattr(produce_runner, "produce_lines", write)
     monkeypatch.setattr(produce, "run_command", lambda work: work())
     command_line().main(words, standalone_mode=False)
     assert asked == [None if url is None else RegistryOptions(url)]

@@ -22,9 +22,9 @@ from ktui.adapters.problems.model import (
     SuggestedAction,
 )
 from ktui.tui.cli.root import command_line
-from ktui.tui.cli.watch import command, running
-from ktui.tui.cli.watch.choice import WatchTarget
-from ktui.tui.cli.watch.words import alert_annotations
+from ktui.tui.cli.watch import command, runner
+from ktui.tui.cli.watch.output import alert_annotations
+from ktui.tui.cli.watch.selection import WatchTarget
 from ktui.tui.profiles.config import config_path, read_config
 from tests.support.network.strangers import closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
@@ -54,7 +54,7 @@ def chosen(monkeypatch: pytest.MonkeyPatch) -> Choose:
     monkeypatch.setattr("ktui.tui.cli.log.start_log", lambda *_: None)
     monkeypatch.setattr("ktui.tui.cli.root.collect_with_short_pauses", lambda: None)
     monkeypatch.setattr(command, "run_command", lambda work: work())
-    monkeypatch.setattr(running, "watch", lambda clusters, _: found.extend(clusters))
+    monkeypatch.setattr(runner, "watch", lambda clusters, _: found.extend(clusters))
 
     def run(*words: str) -> Sequence[WatchTarget]:
         command_line().main(words, standalone_mode=False)
@@ -145,9 +145,9 @@ async def test_a_test_alert_goes_once_to_each_receiver(
     monkeypatch.setenv("no_proxy", "*")
     clusters = [WatchTarget(name, pytest.fail) for name in "ab"]
     with Webhook() as hook:
-        receivers = running.create_receivers([hook.url, hook.url, f"http://{closed_port()}"], ["false"])
+        receivers = runner.create_receivers([hook.url, hook.url, f"http://{closed_port()}"], ["false"])
         codes = [
-            await running.send_test_alerts(clusters, some, as_json=True)
+            await runner.send_test_alerts(clusters, some, as_json=True)
             for some in (receivers[:2], receivers[2:])
         ]
         assert (codes, hook.told) == ([0, 2], [("firing", "test")])

@@ -7,7 +7,7 @@ import pytest
 
 from ktui.adapters.cluster.events import SourceName, SourceState
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.timeline.story import TimelineSnapshot
+from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import SlicedRun, Steps
 from ktui.tui.text.times import TimeFormatter

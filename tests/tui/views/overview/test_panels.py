@@ -10,9 +10,8 @@ from textual.geometry import Size
 
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, DiskSizes, ReadFailure
 from ktui.adapters.groups.model import GroupDetail, LagStatus
-from ktui.adapters.groups.view import EMPTY_GROUPS
-from ktui.adapters.live.problems import ProblemDetector
-from ktui.adapters.problems.book import ProblemTracker
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
@@ -21,26 +20,27 @@ from ktui.adapters.problems.model import (
     Severity,
     SuggestedAction,
 )
+from ktui.adapters.problems.tracker import ProblemTracker
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics
 from ktui.adapters.rates.keys import CLUSTER
-from ktui.adapters.rates.view import RatesSnapshot
-from ktui.tui.lists.damage import ImpactLevel, ImpactScanner
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.lists.impact import ImpactLevel, ImpactScanner
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.overview.arrangement import lay_out_panels
 from ktui.tui.views.overview.broker_panel import broker_panel
 from ktui.tui.views.overview.event_panel import event_panel
 from ktui.tui.views.overview.facts import OverviewFacts
 from ktui.tui.views.overview.group_panel import MAX_POLLED_GROUPS, group_panel, groups_to_poll
 from ktui.tui.views.overview.health_panel import health_panel
-from ktui.tui.views.overview.largest_topics import find_largest_topics
+from ktui.tui.views.overview.layout import lay_out_panels
 from ktui.tui.views.overview.traffic import (
     busiest_topics_panel,
     chart_panel,
     message_rate_history,
     surge_label,
 )
+from ktui.tui.views.overview.view import find_largest_topics
 from ktui.widgets.panels.panel import Panel, PlacedPanel
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cell_width
@@ -143,7 +143,8 @@ def test_one_copy_left_is_not_the_same_as_writes_at_risk() -> None:
     lost = topic("d", [partition(1, [2], [2], leader=-1)])
     damage = run_steps_sync(ImpactScanner().find(kraft([risky, last, fine, lost]).topics))
     assert {loss: [each.topic.name for each in of] for loss, of in damage.of.items()} == {
-        ImpactLevel.WRITES_AT_RISK: ["a"], ImpactLevel.LAST_COPY: ["b"], ImpactLevel.COPY_MISSING: ["c"], ImpactLevel.OFFLINE: ["d"],
+        ImpactLevel.WRITES_AT_RISK: ["a"], ImpactLevel.LAST_COPY: ["b"], ImpactLevel.COPY_MISSING: ["c"],
+        ImpactLevel.OFFLINE: ["d"],
     }  # fmt: skip
 
 

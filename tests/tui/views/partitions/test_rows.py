@@ -16,8 +16,8 @@ from ktui.tui.cells.partition_cells import (
 )
 from ktui.tui.lists.selection import AllPartitions, PartitionSelector
 from ktui.tui.lists.slices import SlicedRun, run_steps_sync
-from ktui.tui.views.partitions.orders import sort_partitions
 from ktui.tui.views.partitions.rows import COLUMNS, PartitionRowContext, PartitionRows, partition_row
+from ktui.tui.views.partitions.sorting import sort_partitions
 from ktui.widgets.text.cells import Tone, as_line, plain
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
 

@@ -7,7 +7,7 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.lists.slices import run_steps_sync
-from ktui.tui.text.faults import missing_value_text, read_failure_lines
+from ktui.tui.text.read_failures import missing_value_text, read_failure_lines
 from ktui.tui.views.problems.rows import (
     COLUMNS,
     PartitionProblemContext,

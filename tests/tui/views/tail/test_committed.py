@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.records.tail_start import LastRecords, Offset
-from ktui.tui.views.tail.reading import INITIAL_OFFSETS_BACK
+from ktui.tui.views.tail.read_options import INITIAL_OFFSETS_BACK
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import detail, listed, part, view

@@ -7,11 +7,11 @@ import pytest
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import TailState
 from ktui.adapters.records.tail_start import EARLIEST, LastRecords, Since
-from ktui.adapters.records.tail_view import TailState
-from ktui.tui.views.tail.elsewhere import LOOKBACK_MS, trace_filters
-from tests.tui.lists.test_search_words import LONG, topic
+from ktui.tui.views.tail.trace_form import LOOKBACK_MS, trace_filters
+from tests.tui.lists.test_search_messages import LONG, topic
 from tests.tui.scripted_tail import AT_MS, Tails, record
 from tests.tui.views.tailing import give, tail_of
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.changes.operations.produce import Produce
-from ktui.adapters.records.again.neighbours import NewerRecords
 from ktui.adapters.records.record import Record
+from ktui.adapters.records.resend.lookups import NewerRecords
 from ktui.adapters.records.writing.new_records import NewRecord
-from ktui.tui.views.send_again import form
+from ktui.tui.views.resend import form
 from tests.tui.made_up_groups import view
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import give, tail_of

@@ -8,8 +8,8 @@ import pytest
 
 from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import PartitionPosition
 from ktui.adapters.records.tail_start import StartOffsets
-from ktui.adapters.records.tail_view import PartitionPosition
 from ktui.tui.views.tail.view import TailView
 from tests.tui.builders import small
 from tests.tui.harness import Console, console

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.rates.view import EMPTY_RATES
-from ktui.tui.lists.kept_order import RESORT_S
+from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.views.topics import rows
 from tests.tui.builders import small
 from tests.tui.harness import console

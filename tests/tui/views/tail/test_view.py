@@ -6,8 +6,7 @@ import pytest
 
 from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_start import Earliest, LastRecords, Since
-from ktui.adapters.records.tail_view import (
+from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
     PartitionPosition,
     StopReason,
@@ -15,8 +14,9 @@ from ktui.adapters.records.tail_view import (
     TailProgress,
     TailState,
 )
+from ktui.adapters.records.tail_start import Earliest, LastRecords, Since
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.views.tail.reading import INITIAL_OFFSETS_BACK, KEY_SEARCH_OFFSETS_BACK
+from ktui.tui.views.tail.read_options import INITIAL_OFFSETS_BACK, KEY_SEARCH_OFFSETS_BACK
 from tests.tui.builders import small
 from tests.tui.harness import console
 from tests.tui.scripted_tail import EVIDENCE, Tails, record

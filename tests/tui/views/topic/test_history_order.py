@@ -6,10 +6,10 @@ import pytest
 
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.timeline.entries import TimelineEntry
-from ktui.adapters.timeline.story import TimelineSnapshot
+from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import run_steps_sync
-from ktui.tui.text.event_words import describe_entry, summarize_event_group
+from ktui.tui.text.events import describe_entry, summarize_event_group
 from ktui.tui.views.events.rows import EventGroupFilter
 from ktui.tui.views.topic import history_rows
 from ktui.tui.views.topic.history_rows import HistorySearch, describe_entry_cause

@@ -6,7 +6,7 @@ from typing import Any
 from ktui.adapters.changes.change import ChangeSubject, Confirmation
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState, TopicImpact
-from ktui.adapters.changes.spec import DeleteTopic
+from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.tui.dialogs.change_plan import outcome_lines, plan_lines
 from ktui.tui.views.topics.delete_topic import deletion_lines

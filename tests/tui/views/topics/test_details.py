@@ -6,13 +6,13 @@ from dataclasses import replace
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.connectors.model import FAILED, Connector, ConnectorsSnapshot
 from ktui.adapters.groups.model import LagStatus
-from ktui.adapters.problems.book import ProblemsSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.views.topics.consumers import ConsumerIndexer
 from ktui.tui.views.topics.details import MAX_UNHEALTHY_SCANNED, TopicDetailContext, topic_lines
-from ktui.tui.views.topics.readers import ConsumerIndexer
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import partition, topic
 from tests.tui.made_up_groups import detail, listed, part, view

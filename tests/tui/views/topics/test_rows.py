@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
-from ktui.adapters.live.problems import ProblemDetector
-from ktui.adapters.problems.book import ProblemsSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.lists.ordering import have_same_names
 from ktui.tui.lists.slices import run_steps_sync

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry
-from ktui.adapters.acls.questions import fetch_acls, has_no_authorizer
+from ktui.adapters.acls.queries import fetch_acls, has_no_authorizer
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.acls import rows as acl_rows
-from ktui.tui.views.fresh_reader import PeriodicReader
+from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
 from ktui.widgets.forms.confirm import Notice
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.text import setting_rows as configuration
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topic.tabs.tab import TopicTab, age_note

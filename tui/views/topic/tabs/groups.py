@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.groups.view import EMPTY_GROUPS, GroupInterest
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.formats import number
 from ktui.tui.views.messages import Navigate

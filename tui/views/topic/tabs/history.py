@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.timeline.story import EMPTY_TIMELINE
+from ktui.adapters.timeline.event_group import EMPTY_TIMELINE
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.cluster.model import BrokerState, ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.fresh_reader import PeriodicReader
+from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.topic import producer_rows
 from ktui.tui.views.topic.tabs.tab import TopicTab
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel

@@ -7,10 +7,10 @@ from typing import ClassVar, Final
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.groups.view import NO_INTEREST, GroupInterest
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.formats import age

@@ -1,0 +1,203 @@
+"""Sends alerts to one receiver, retrying until it accepts them. A hung receiver delays no other receiver."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from collections import Counter
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from math import inf
+from typing import Final
+
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.alerts.payloads import fingerprint
+from ktui.adapters.alerts.receivers import AlertDeliveryError, AlertRejectedError, Receiver
+from ktui.adapters.alerts.tracker import AlertEntry, AlertTracker, Receipt
+from ktui.adapters.common import daemon_thread
+from ktui.aliases import method_aliases
+
+REPEAT_S: Final = 60.0
+"""The interval for resending all alerts, because a restarted Alertmanager has lost them."""
+REPEAT_RESOLVED_S: Final = 300.0
+"""How long a resolution is resent, as the Alerts API expects: Alertmanager may restart before forwarding it."""
+INITIAL_BACKOFF_S: Final = 1.0
+MAX_BACKOFF_S: Final = 30.0
+MAX_REJECTED_BACKOFF_S: Final = 300.0
+"""The longest backoff after a rejection, since the receiver may count failed authentication attempts."""
+MAX_REJECTIONS_PER_ROUND: Final = 3
+"""The limit of rejections per round. One rejected alert blocks no others, and a bad token is not tried for all."""
+SHUTDOWN_WAIT_S: Final = 3.0
+"""How long the watcher waits at shutdown for an alert in flight, which it would otherwise send again."""
+
+
+@method_aliases(owed="undelivered")
+class AlertSender:
+    """A task that delivers a tracker's alerts to one receiver, with retries and backoff.
+
+    `keep` saves the tracker's receipts, and `say` writes a message to the watcher's log.
+    """
+
+    def __init__(
+        self, receiver: Receiver, book: AlertTracker, keep: Callable[[], None], say: Callable[[str], None]
+    ) -> None:
+        self.receiver = receiver
+        self._tracker = book
+        self._save_receipts = keep
+        self._log = say
+        self._woken = asyncio.Event()
+        self._all_sent_at = -inf
+        self._failure: str | None = None
+        self._refusals: Counter[str] = Counter()
+        """The number of rejections of each undelivered alert, by fingerprint."""
+
+    @property
+    def undelivered(self) -> list[AlertEntry]:
+        """Return the entries whose current state this receiver has not accepted yet."""
+        return [entry for entry in self._tracker.entries if entry.is_owed_to(self.receiver.id)]
+
+    def wake(self) -> None:
+        """Trigger a delivery now, because alerts have changed."""
+        self._woken.set()
+
+    async def run(self) -> None:
+        """Deliver alerts until cancelled, with exponential backoff after failures."""
+        backoff_s = INITIAL_BACKOFF_S
+        while True:
+            self._woken.clear()
+            try:
+                await self.deliver()
+            except AlertDeliveryError as error:
+                self._log_status_change(str(error))
+                max_backoff_s = (
+                    MAX_REJECTED_BACKOFF_S if isinstance(error, AlertRejectedError) else MAX_BACKOFF_S
+                )
+                wait_s, backoff_s = backoff_s, min(2 * backoff_s, max_backoff_s)
+            else:
+                self._log_status_change(None)
+                wait_s, backoff_s = REPEAT_S, INITIAL_BACKOFF_S
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(wait_s):
+                    await self._woken.wait()
+
+    async def deliver(self) -> None:
+        """Run one round of delivery. Raises AlertDeliveryError if it fails.
+
+        An Alertmanager gets all current alerts in one request. Other receivers get each change separately.
+        """
+        if not self.receiver.wants_all:
+            await self._deliver_changes()
+        elif self.undelivered or time.monotonic() - self._all_sent_at >= REPEAT_S:
+            owed, self._all_sent_at = set(self.undelivered), -inf
+            entries = [
+                entry
+                for entry in self._tracker.entries
+                if entry.alert.ends_at is None or entry in owed or time.time() < entry.repeat_until
+            ]
+            started_at = time.monotonic()
+            await self._send([(entry, entry.alert) for entry in entries])
+            self._all_sent_at = started_at
+
+    async def _deliver_changes(self) -> None:
+        """Send each undelivered start and resolution separately. Raises AlertDeliveryError afterwards if any failed.
+
+        If an alert fired and resolved while the receiver was down, both are sent. Any failure may be specific
+        to one alert, since a webhook may return 500 for it or hang on it.
+        """
+        # Counted separately, so that refused resolutions never use up the round before a firing alert.
+        refused_starts: dict[str, AlertDeliveryError] = {}
+        refused_ends: dict[str, AlertDeliveryError] = {}
+        self._drop_superseded()  # the previous round may have been interrupted
+        entries = self._least_refused_first()
+        newest = {fingerprint(entry.alert): entry for entry in entries}
+        for entry in entries:
+            key = fingerprint(entry.alert)
+            if len(refused_starts) >= MAX_REJECTIONS_PER_ROUND or key in refused_starts:
+                continue
+            if self.receiver.id not in entry.knows_start:
+                if error := await self._try_send(entry, replace(entry.alert, ends_at=None)):
+                    refused_starts[key] = error
+                    continue
+                refused_ends.pop(key, None)
+            may_try = len(refused_ends) < MAX_REJECTIONS_PER_ROUND or newest[key] is not entry
+            if (
+                entry.alert.ends_at is not None
+                and may_try
+                and (error := await self._try_send(entry, entry.alert))
+            ):
+                refused_ends[key] = error
+        self._drop_superseded()
+        refused = refused_ends | refused_starts
+        self._refusals.update(refused.keys())
+        if refused:
+            raise next(iter(refused.values()))
+
+    async def _try_send(self, entry: AlertEntry, alert: Alert) -> AlertDeliveryError | None:
+        """Send one alert, and return the error, or None on success."""
+        try:
+            await self._send([(entry, alert)])
+        except AlertDeliveryError as error:
+            return error
+        return None
+
+    def _drop_superseded(self) -> None:
+        """Give up on resolutions whose alert has fired again at this receiver: they would resolve the new alert."""
+        fired_again: set[str] = set()
+        superseded: list[tuple[AlertEntry, Alert]] = []
+        for entry in reversed(self._tracker.entries):
+            key = fingerprint(entry.alert)
+            if key in fired_again and entry.is_owed_to(self.receiver.id):
+                superseded.append((entry, entry.alert))
+            if self.receiver.id in entry.knows_start:
+                fired_again.add(key)
+        if superseded:
+            self._mark_delivered(superseded)
+
+    def _least_refused_first(self) -> list[AlertEntry]:
+        """Return the undelivered entries with the least often rejected first.
+
+        Otherwise a few alerts that are always rejected would use up every round.
+        """
+        fingerprints = {entry: fingerprint(entry.alert) for entry in self.undelivered}
+        self._refusals = Counter({key: self._refusals[key] for key in fingerprints.values()})
+        return sorted(fingerprints, key=lambda entry: self._refusals[fingerprints[entry]])
+
+    async def _send(self, deliveries: Sequence[tuple[AlertEntry, Alert]]) -> None:
+        """Send alerts on a background thread, and mark them as delivered on success. Raises AlertDeliveryError."""
+        if not deliveries:
+            return
+        sending = daemon_thread.start(
+            partial(self.receiver.send, [alert for _, alert in deliveries]), "ktui-alert"
+        )
+        try:
+            await asyncio.wait([sending])
+        finally:
+            if not sending.done():
+                await asyncio.wait([sending], timeout=SHUTDOWN_WAIT_S)
+            if sending.done() and sending.result() is None:
+                self._mark_delivered(deliveries)
+        if isinstance(error := sending.result(), Exception):
+            raise error if isinstance(error, AlertDeliveryError) else AlertDeliveryError(type(error).__name__)
+
+    def _mark_delivered(self, deliveries: Sequence[tuple[AlertEntry, Alert]]) -> None:
+        """Record and save a receipt for each delivered alert."""
+        for entry, alert in deliveries:
+            is_resolved = alert.ends_at is not None
+            repeat_until = time.time() + REPEAT_RESOLVED_S if is_resolved and self.receiver.wants_all else 0.0
+            self._tracker.mark_delivered(
+                entry, Receipt(entry.id, self.receiver.id, is_resolved, repeat_until)
+            )
+        self._save_receipts()
+
+    def _log_status_change(self, failure: str | None) -> None:
+        """Log a message when delivery starts failing, fails for a new reason, or recovers (`failure` is None)."""
+        if failure != self._failure:
+            name = self.receiver.name
+            self._log(
+                f"{name} is not accepting alerts: {failure}; the alerts are queued"
+                if failure
+                else f"{name} is accepting alerts again"
+            )
+        self._failure = failure

@@ -1,0 +1,441 @@
+"""Decides when alerts fire and resolve, and tracks which receivers have them. No I/O and no clock of its own."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, fields, replace
+from typing import Any, Final, NamedTuple
+from uuid import uuid4
+
+from ktui.adapters.alerts.model import Alert, Sighting
+from ktui.adapters.problems.model import Severity
+from ktui.aliases import method_aliases
+
+RESOLVE_AFTER_S: Final = 60.0
+"""How long a problem must be gone before its alert resolves. An earlier recurrence is the same alert."""
+PLANNED_PENDING_S: Final = 600.0
+"""The pending period for a broker that was shut down cleanly, as long as the problem is not critical."""
+ESCALATION_PENDING_S: Final = 30.0
+"""The longest pending period for a warning that has become critical."""
+SETTLE_S: Final = 3.0
+"""The minimum time to observe a problem, however old it is, since its explanation may appear slightly later."""
+MAX_UNDELIVERED_AGE_S: Final = 86_400.0
+"""The time after which a resolved alert is dropped, even if a receiver has not accepted it."""
+FORGET_S: Final = 900.0
+"""A cause that has no alert yet starts a new pending period after it has been absent for this long."""
+MAX_ALERTS_PER_KIND: Final = 50
+"""The limit of alerts per kind and severity for groups and connectors. One summary alert covers the rest."""
+_SUMMARY: Final = " summary"
+"""The suffix that turns a kind into the cause name of its summary alert. No problem has such a key."""
+
+IsRecovered = Callable[[str, str | None], bool]
+"""A function that takes a cause's kind and subject, and returns whether it is confirmed gone or less severe."""
+
+
+@dataclass(slots=True, eq=False)
+class AlertEntry:
+    """An alert, with the IDs of the receivers that have accepted its start and its resolution."""
+
+    alert: Alert
+    knows_start: set[str] = field(default_factory=set)
+    knows_end: set[str] = field(default_factory=set)
+    repeat_until: float = 0.0
+    """The time until which the resolved alert is resent to Alertmanagers."""
+    id: str = field(default_factory=lambda: uuid4().hex)
+
+    def is_owed_to(self, receiver: str) -> bool:
+        """Return whether the receiver has yet to accept the alert's current state, firing or resolved."""
+        return receiver not in (self.knows_start if self.alert.ends_at is None else self.knows_end)
+
+
+class Receipt(NamedTuple):
+    """A record that a receiver accepted an alert or its resolution. Applying it twice changes nothing."""
+
+    entry_id: str
+    receiver_id: str
+    is_resolved: bool
+    repeat_until: float = 0.0
+
+    def apply_to(self, entry: AlertEntry) -> None:
+        """Mark the entry as delivered to this receipt's receiver."""
+        (entry.knows_end if self.is_resolved else entry.knows_start).add(self.receiver_id)
+        entry.repeat_until = max(entry.repeat_until, self.repeat_until)
+
+
+@dataclass(slots=True)
+class _Cause:
+    """The tracked state of one cause: its pending period, its recovery and the alerts that it has fired."""
+
+    kind: str
+    subject: str | None
+    since: float
+    held_from: float | None
+    """The start of the pending period, or None while another problem explains this one."""
+    well_from: float | None = None
+    """The time since which the cause has been confirmed gone, or None."""
+    is_planned: bool = False
+    entries: list[AlertEntry] = field(default_factory=list)
+    """The firing alerts. A warning stays when a critical alert follows, as resolving it would look like good news."""
+    absent_from: float | None = None
+    """The time since which the cause has not been observed, whether or not it is confirmed gone."""
+    is_over_limit: bool = False
+    """Whether the cause's alert is due but is covered by the summary alert of its kind."""
+
+    @property
+    def is_pending(self) -> bool:
+        """Return whether the cause has neither an alert of its own nor a summary alert."""
+        return not self.entries and not self.is_over_limit
+
+
+_FIELD_NAMES: Final = {kind: [item.name for item in fields(kind)] for kind in (Alert, _Cause)}
+
+
+@method_aliases(forget_told="prune_delivered", of="from_document", take="update", unhealed="active_alerts")
+class AlertTracker:
+    """A tracker that fires and resolves the alerts of one cluster, and records their delivery."""
+
+    def __init__(self, cluster: str) -> None:
+        self._cluster = cluster
+        self._causes: dict[str, _Cause] = {}
+        self._ended: list[AlertEntry] = []
+        """The resolved alerts, kept until every receiver has accepted them."""
+        self._steady: dict[str, tuple[Severity | None, float]] = {}
+        """Each cause's last severity seen by this process (None if healthy), and the time since which it has held."""
+        self._warning_since: dict[str, float] = {}
+        """The time since which each cause with a critical alert is known to be only a warning."""
+        self._restored: set[str] = set()
+        """The causes that were active when the previous process stopped, and that have not been evaluated since."""
+        self._firing: Counter[tuple[str, Severity]] = Counter()
+        """The number of causes that have an alert of their own, by kind and severity."""
+        self.is_changed = False
+        """Whether the state has changed since it was last saved. Deliveries do not count: they are in `receipts`."""
+        self.receipts: list[Receipt] = []
+        """Deliveries that have not been saved yet."""
+
+    @property
+    def entries(self) -> list[AlertEntry]:
+        """Return all alert entries in delivery order: resolved alerts first, then firing ones."""
+        return [*self._ended, *(entry for cause in self._causes.values() for entry in cause.entries)]
+
+    @property
+    def active_alerts(self) -> list[Alert]:
+        """Return the firing alerts whose problem has not been confirmed gone."""
+        causes = (cause for cause in self._causes.values() if cause.well_from is None)
+        return [entry.alert for cause in causes for entry in cause.entries]
+
+    def update(self, sightings: Iterable[Sighting], is_seen_well: IsRecovered, now: float) -> list[Alert]:
+        """Update the tracker with the problems observed now, and return the alerts that fire or resolve as a result."""
+        seen = {sighting.cause: sighting for sighting in sightings}
+        self._forget_absent(now)
+        over_limit = self._causes_over_limit()
+        for kind, names in over_limit.items():
+            if covered := [seen[name] for name in names if name in seen and not seen[name].is_explained]:
+                unknown = tuple((kind, self._causes[name].subject) for name in names if name not in seen)
+                seen[kind + _SUMMARY] = replace(_summary_sighting(kind, covered), related=unknown)
+        self._firing = Counter(
+            (cause.kind, cause.entries[-1].alert.severity)
+            for name, cause in self._causes.items()
+            if cause.entries and name != cause.kind + _SUMMARY
+        )
+        changed = [
+            alert
+            for sighting in seen.values()
+            for alert in self._handle_sighting(sighting, is_seen_well, now)
+        ]
+        for name, cause in list(self._causes.items()):
+            if name in seen:
+                continue
+            if cause.absent_from is None:
+                cause.absent_from, self.is_changed = now, True
+            is_summary = name == cause.kind + _SUMMARY
+            is_gone = cause.kind not in over_limit if is_summary else is_seen_well(cause.kind, cause.subject)
+            if is_gone:
+                changed += self._handle_recovery(name, cause, now)
+            else:
+                self._steady.pop(name, None)
+                self._warning_since.pop(name, None)
+        return changed
+
+    def resolve_ignored(self, is_ignored: Callable[[str], bool], now: float) -> list[Alert]:
+        """Resolve and return the alerts whose kind or key the user ignores."""
+        changed: list[Alert] = []
+        for name, cause in list(self._causes.items()):
+            ignored = [
+                entry
+                for entry in cause.entries
+                if is_ignored(entry.alert.kind) or is_ignored(entry.alert.key)
+            ]
+            changed += self._resolve(cause, ignored, now, "now ignored")
+            if not cause.entries and (ignored or is_ignored(cause.kind) or is_ignored(name)):
+                self._drop(name)
+        return changed
+
+    def prune_delivered(self, receivers: Collection[str], now: float) -> None:
+        """Drop resolved alerts once all of these receivers have them and they are no longer repeated."""
+        retained = [
+            entry
+            for entry in self._ended
+            if (any(map(entry.is_owed_to, receivers)) or now < entry.repeat_until)
+            and now - (entry.alert.ends_at or 0.0) < MAX_UNDELIVERED_AGE_S
+        ]
+        self.is_changed |= len(retained) < len(self._ended)
+        self._ended = retained
+
+    def mark_delivered(self, entry: AlertEntry, receipt: Receipt) -> None:
+        """Record a delivery, unless it only repeated an earlier one."""
+        if receipt.receiver_id not in (entry.knows_end if receipt.is_resolved else entry.knows_start):
+            receipt.apply_to(entry)
+            self.receipts.append(receipt)
+
+    def _forget_absent(self, now: float) -> None:
+        """Drop the pending causes that have been absent for `FORGET_S` or longer."""
+        for name, cause in list(self._causes.items()):
+            if cause.is_pending and cause.absent_from is not None and now - cause.absent_from >= FORGET_S:
+                self._drop(name)
+
+    def _causes_over_limit(self) -> Mapping[str, Sequence[str]]:
+        """Return the causes that a summary alert covers and that are not known to be gone, by kind."""
+        names: defaultdict[str, list[str]] = defaultdict(list)
+        for name, cause in self._causes.items():
+            if cause.is_over_limit and cause.well_from is None:
+                names[cause.kind].append(name)
+        return dict(names)
+
+    def _handle_sighting(self, sighting: Sighting, is_recovered: IsRecovered, now: float) -> list[Alert]:
+        """Update a cause that is currently observed, and return the alerts that fire or resolve as a result."""
+        cause = self._track_cause(sighting, now)
+        if cause.held_from is None:
+            self._steady.pop(sighting.cause, None)
+            self._warning_since.pop(sighting.cause, None)
+            return []
+        steady_s = self._track_severity(sighting.cause, sighting.severity, now)
+        for entry in cause.entries:
+            entry.alert = replace(entry.alert, annotations=sighting.annotations)
+        if not cause.entries:
+            is_due = now - cause.held_from >= _pending_period_s(cause, sighting) and steady_s >= SETTLE_S
+            return self._fire_first(cause, sighting, now) if is_due else []
+        if cause.entries[-1].alert.severity is Severity.RED:
+            return self._downgrade(cause, sighting, is_recovered, now)
+        is_due = sighting.severity is Severity.RED and steady_s >= min(sighting.hold_s, ESCALATION_PENDING_S)
+        return [self._fire(cause, sighting, now - steady_s)] if is_due else []
+
+    def _fire_first(self, cause: _Cause, sighting: Sighting, now: float) -> list[Alert]:
+        """Fire and return a cause's first alert, or return nothing if its kind has reached the alert limit."""
+        is_over_limit = (
+            sighting.is_capped and self._firing[cause.kind, sighting.severity] >= MAX_ALERTS_PER_KIND
+        )
+        self.is_changed |= is_over_limit != cause.is_over_limit
+        cause.is_over_limit = is_over_limit
+        if is_over_limit:
+            return []
+        self._firing[cause.kind, sighting.severity] += 1
+        return [self._fire(cause, sighting, min(cause.since, now))]
+
+    def _downgrade(
+        self, cause: _Cause, sighting: Sighting, is_recovered: IsRecovered, now: float
+    ) -> list[Alert]:
+        """Resolve a critical alert once its cause has been only a warning for a minute, so that it can fire again.
+
+        Fire a warning if the cause has no other alert. Return the alerts that changed.
+        """
+        before = self._warning_since.pop(sighting.cause, now)
+        checked = ((sighting.kind, sighting.subject), *sighting.related)
+        if sighting.severity is Severity.RED or not all(is_recovered(*problem) for problem in checked):
+            return []
+        if now - before < RESOLVE_AFTER_S:
+            self._warning_since[sighting.cause] = min(before, now)
+            return []
+        changed = self._resolve(cause, cause.entries[-1:], before, "downgraded to a warning")
+        return changed if cause.entries else [*changed, self._fire(cause, sighting, before)]
+
+    def _fire(self, cause: _Cause, sighting: Sighting, starts_at: float) -> Alert:
+        """Create an alert from a sighting, add it to the cause and return it."""
+        alert = Alert(
+            self._cluster, sighting.key, sighting.kind, sighting.severity, starts_at, sighting.annotations
+        )
+        cause.entries.append(AlertEntry(alert))
+        self.is_changed = True
+        return alert
+
+    def _resolve(
+        self, cause: _Cause, entries: Sequence[AlertEntry], ends_at: float, reason: str = ""
+    ) -> list[Alert]:
+        """Resolve and return some alerts of a cause. Pass `reason` if the problem is not gone: it is added to
+        the summary.
+        """
+        for entry in entries:
+            alert = entry.alert
+            note = {"summary": f"{alert.annotations.get('summary', alert.key)} ({reason})"} if reason else {}
+            entry.alert = replace(
+                alert, ends_at=max(ends_at, alert.starts_at), annotations={**alert.annotations, **note}
+            )
+            self.is_changed = True
+        self._ended += entries
+        cause.entries = [entry for entry in cause.entries if entry not in entries]
+        return [entry.alert for entry in entries]
+
+    def _drop(self, name: str) -> None:
+        """Remove all state of the named cause."""
+        del self._causes[name]
+        self._steady.pop(name, None)
+        self._warning_since.pop(name, None)
+        self._restored.discard(name)
+        self.is_changed = True
+
+    def _track_cause(self, sighting: Sighting, now: float) -> _Cause:
+        """Create or update the sighting's cause, and return it.
+
+        Time in which the cause was absent or explained is not part of its pending period.
+        """
+        cause = self._causes.get(sighting.cause)
+        if cause is not None and sighting.cause in self._restored:
+            # A short restart counts as time observed, since finding a problem again takes time. A long one does
+            # not.
+            self._restored.remove(sighting.cause)
+            cause.absent_from, self.is_changed = None, True
+            if (
+                cause.is_pending
+                and now - (cause.held_from or now) >= _pending_period_s(cause, sighting) + FORGET_S
+            ):
+                cause = None
+        if cause is None:
+            since, held_from = sighting.since or now, sighting.held_from or now
+            cause = self._causes[sighting.cause] = _Cause(sighting.kind, sighting.subject, since, held_from)
+            self.is_changed = True
+        before = cause.held_from, cause.absent_from, cause.is_planned
+        absent_s = 0.0 if cause.absent_from is None else max(0.0, now - cause.absent_from)
+        held_from = now if cause.held_from is None else min(cause.held_from + absent_s, now)
+        cause.held_from = None if sighting.is_explained else held_from
+        cause.well_from = cause.absent_from = None
+        cause.is_planned |= sighting.is_planned
+        self.is_changed |= before != (cause.held_from, cause.absent_from, cause.is_planned)
+        return cause
+
+    def _handle_recovery(self, name: str, cause: _Cause, now: float) -> list[Alert]:
+        """Record that a cause is gone. Once it has been gone long enough, drop it and return its resolved alerts."""
+        self._restored.discard(name)
+        if cause.well_from is None or cause.well_from > now:
+            cause.well_from, self.is_changed = now, True
+        if self._track_severity(name, None, now) < SETTLE_S or now - cause.well_from < RESOLVE_AFTER_S:
+            return []
+        self._drop(name)
+        return self._resolve(cause, cause.entries, cause.well_from)
+
+    def _track_severity(self, name: str, severity: Severity | None, now: float) -> float:
+        """Record a cause's current severity, and return for how many seconds it has been unchanged."""
+        known = self._steady.get(name)
+        if known is None or known[0] is not severity or known[1] > now:
+            known = self._steady[name] = severity, now
+        return now - known[1]
+
+    # Persistence across restarts
+
+    def document(self) -> object:
+        """Return the tracker's state as a JSON-serializable object."""
+        causes = {
+            name: {**_shallow_asdict(cause), "entries": list(map(_serialize_entry, cause.entries))}
+            for name, cause in self._causes.items()
+        }
+        return {
+            "causes": causes,
+            "ended": list(map(_serialize_entry, self._ended)),
+            "restored": sorted(self._restored),
+        }
+
+    @classmethod
+    def from_document(cls, cluster: str, document: Any) -> AlertTracker:
+        """Restore a tracker from the output of `document()`.
+
+        Raises LookupError, TypeError, ValueError or AttributeError if the document is malformed.
+        """
+        tracker = cls(cluster)
+        tracker._ended = list(map(_parse_entry, document["ended"]))
+        for name, stored in document["causes"].items():
+            tracker._causes[name] = _Cause(
+                str(stored["kind"]),
+                stored["subject"] and str(stored["subject"]),
+                float(stored["since"]),
+                _optional_float(stored["held_from"]),
+                _optional_float(stored["well_from"]),
+                bool(stored["is_planned"]),
+                list(map(_parse_entry, stored["entries"])),
+                _optional_float(stored.get("absent_from", stored["well_from"])),
+                bool(stored.get("is_over_limit")),
+            )
+        sighted = (name for name, cause in tracker._causes.items() if cause.absent_from is None)
+        tracker._restored = {*sighted, *document.get("restored", ())}
+        for position, entry in enumerate(tracker.entries):
+            entry.id = entry.id or str(position)  # earlier releases stored no ids
+        return tracker
+
+    def replay(self, receipts: Iterable[Receipt]) -> None:
+        """Apply the receipts that were saved after `document()`."""
+        entries = {entry.id: entry for entry in self.entries}
+        for receipt in receipts:
+            if receipt.entry_id in entries:
+                receipt.apply_to(entries[receipt.entry_id])
+
+
+def parse_receipt(row: Any) -> Receipt:
+    """Parse a stored receipt. Raises TypeError or ValueError."""
+    entry_id, receiver_id, is_resolved, repeat_until = row
+    return Receipt(str(entry_id), str(receiver_id), bool(is_resolved), float(repeat_until))
+
+
+def _pending_period_s(cause: _Cause, sighting: Sighting) -> float:
+    """Return the pending period of a sighting, which is longer for a planned shutdown that is not critical."""
+    return (
+        PLANNED_PENDING_S if cause.is_planned and sighting.severity is not Severity.RED else sighting.hold_s
+    )
+
+
+def _summary_sighting(kind: str, covered: Sequence[Sighting]) -> Sighting:
+    """Build the one sighting that represents all problems of a kind beyond the limit."""
+    severity = (
+        Severity.RED if any(sighting.severity is Severity.RED for sighting in covered) else Severity.AMBER
+    )
+    annotations = {
+        "summary": f"{len(covered):,} more {kind} problem{'' if len(covered) == 1 else 's'}",
+        "description": f"At most {MAX_ALERTS_PER_KIND} alerts fire per kind and severity. "
+        "The ktui_problem metric lists all "
+        "problems.",
+    }
+    # The pending period lets a problem that has become critical fire its own alert first.
+    return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, ESCALATION_PENDING_S, annotations)
+
+
+def _shallow_asdict(instance: Alert | _Cause) -> dict[str, Any]:
+    """Return a dataclass's fields as a dictionary. The deep copy in `asdict` is too slow for thousands of causes."""
+    return {name: getattr(instance, name) for name in _FIELD_NAMES[type(instance)]}
+
+
+def _serialize_entry(entry: AlertEntry) -> object:
+    """Return an alert entry as a JSON-serializable dictionary."""
+    return {
+        **_shallow_asdict(entry.alert),
+        "knows_start": [*entry.knows_start],
+        "knows_end": [*entry.knows_end],
+        "repeat_until": entry.repeat_until,
+        "id": entry.id,
+    }
+
+
+def _parse_entry(stored: Any) -> AlertEntry:
+    """Restore an alert entry from its stored dictionary."""
+    alert = Alert(
+        str(stored["cluster"]),
+        str(stored["key"]),
+        str(stored["kind"]),
+        Severity(stored["severity"]),
+        float(stored["starts_at"]),
+        {name: str(text) for name, text in stored["annotations"].items()},
+        _optional_float(stored["ends_at"]),
+    )
+    repeat_until, entry_id = float(stored.get("repeat_until", 0.0)), str(stored.get("id", ""))
+    return AlertEntry(alert, set(stored["knows_start"]), set(stored["knows_end"]), repeat_until, entry_id)
+
+
+def _optional_float(value: Any) -> float | None:
+    """Convert a stored value to a float, keeping None."""
+    return None if value is None else float(value)

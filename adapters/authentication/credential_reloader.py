@@ -1,0 +1,67 @@
+"""Reloads rejected credentials from their file, since passwords can be rotated while the console is open."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.authentication.security import PasswordLogin, Security
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.login_backoff import Clock
+from ktui.aliases import method_aliases
+
+RELOAD_INTERVAL_S: Final = 5.0
+"""The minimum time between two reloads."""
+log = logging.getLogger(__name__)
+
+
+@method_aliases(renewed="reload", wish="retry_now")
+class CredentialReloader:
+    """A rate-limited reloader of credentials. Concurrent callers share one reload."""
+
+    def __init__(self, clock: Clock) -> None:
+        self._clock = clock
+        self._next_at = 0.0
+        self._is_requested = False
+        self._pending_reload: asyncio.Future[Security | Exception] | None = None
+        """The reload in progress, which may outlast the caller that started it."""
+
+    def retry_now(self) -> None:
+        """Allow an immediate reload at the user's request, even one that runs a command to get the secret."""
+        self._is_requested = True
+
+    async def reload(self, before: Security) -> Security | None:
+        """Reload the security settings, and return them if the credentials have changed.
+
+        Returns None if they are unchanged or unreadable, or if it is too early to reload.
+        """
+        if self._pending_reload is None:
+            if before.reread is None or not (self._is_requested or self._is_due(before)):
+                return None
+            self._is_requested = False
+            self._next_at = self._clock() + RELOAD_INTERVAL_S
+            self._pending_reload = daemon_thread.start(before.reread, "reload the credentials")
+        reload = self._pending_reload
+        reloaded = await asyncio.shield(reload)
+        if self._pending_reload is reload:
+            self._pending_reload = None
+        if isinstance(reloaded, Exception):  # The file may be in the middle of being written.
+            log.info("cannot reload the credentials: %s", reloaded)
+            return None
+        if _has_same_credentials(before, reloaded):
+            return None
+        return replace(reloaded, via=before.via, places=before.places)
+
+    def _is_due(self, before: Security) -> bool:
+        """Return whether an automatic reload is allowed now. It never is if reloading runs a command."""
+        return not before.reread_starts_program and self._clock() >= self._next_at
+
+
+def _has_same_credentials(before: Security, reloaded: Security) -> bool:
+    """Return whether two settings have the same credentials, whichever decoding of them was chosen."""
+    old, new = before.login, reloaded.login
+    if isinstance(old, PasswordLogin) and isinstance(new, PasswordLogin):
+        return replace(old, other=None) in (replace(new, other=None), new.other)
+    return old == new

@@ -1,0 +1,370 @@
+"""The single entry point for changing a cluster. It plans, guards, audits and sends each change."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import field, replace
+from pathlib import Path
+from typing import Any, Final
+
+from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
+from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_folder
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.evidence import evaluate_evidence, with_message
+from ktui.adapters.changes.guard import (
+    ChangeGuard,
+    GuardedChange,
+    GuardName,
+    GuardRefusal,
+    check_confirmation,
+    check_same_cluster,
+    wrong_cluster_refusal,
+)
+from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext, ReportProgress
+from ktui.adapters.changes.permissions import missing_permissions
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, PlanDraft
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
+from ktui.adapters.changes.shell import format_create_command, format_kafka_command, format_ktui_command
+from ktui.adapters.changes.topics.definition import save_definition
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ConfigError,
+    GuardError,
+    RequestError,
+    UnknownOutcomeError,
+    WrongClusterError,
+)
+from ktui.frozen import frozen
+
+_DELETED_TOPICS_DIRECTORY: Final = "deleted-topics"
+
+
+@frozen
+class ChangePaths:
+    """The locations of the audit log and of the saved definitions of deleted topics."""
+
+    audit: Path = field(default_factory=default_audit_path)
+    definitions: Path = field(default_factory=lambda: default_state_folder() / _DELETED_TOPICS_DIRECTORY)
+
+
+class ChangeExecutor:
+    """The executor that plans and applies changes to one cluster, enforcing the guards and writing the audit log.
+
+    It keeps no cluster state, and several tasks on one event loop may share it.
+    """
+
+    def __init__(
+        self,
+        admin: AdminClient,
+        target: ConnectionConfig,
+        *,
+        principal: str | None = None,
+        lock: WriteLock | None = None,
+        paths: ChangePaths | None = None,
+        patience: WaitPolicy | None = None,
+        snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
+        on_done: Callable[[Change], None] = lambda change: None,
+        verify_cluster: Callable[[], Awaitable[None]] | None = None,
+    ) -> None:
+        """Create the executor.
+
+        `principal` is the authenticated principal, for the audit log. `lock` is shared with the code that
+        unlocks it. `on_done` is called for each change that the cluster accepted. `verify_cluster` raises
+        `WrongClusterError` if one of the cluster's addresses leads to another cluster.
+        """
+        self._verify_cluster = verify_cluster
+        self._on_done = on_done
+        self.snapshot = snapshot
+        self.admin = admin
+        """The admin client, which callers may use for the reads they need to choose a change."""
+        self._target = target
+        self._principal = principal
+        self._guard = ChangeGuard.from_config(target, lock)
+        self._paths = paths or ChangePaths()
+        self.state_folder = self._paths.audit.parent
+        self._audit = AuditLog(self._paths.audit)
+        self._wait_policy = patience or WaitPolicy()
+
+    async def defaults(self) -> TopicDefaults:
+        """Read the brokers' defaults for new topics."""
+        return await self.admin.defaults()
+
+    async def plan(self, change: Change) -> ChangePlan:
+        """Build the plan for a change without applying it.
+
+        The planned change may be more specific than the requested one. For example, it holds the topic's ID, so
+        that a later topic with the same name is not affected. Raises ConfigError for an invalid value, and
+        RequestError if the cluster would refuse the change.
+        """
+        operation = operation_for(change)
+        operation.check(change)
+        try:
+            identity = await self._verified_identity(change)
+        except GuardError as refused:
+            await asyncio.to_thread(self._audit.write_refusal, self._unplanned_intent(change), str(refused))
+            raise
+        context = PlanContext(
+            self.admin, self._target, identity, self.snapshot(), self._principal, self.state_folder
+        )
+        try:
+            draft = await operation.plan(context, change)
+        except AuthorizationError as error:
+            raise _with_required_permissions(error, operation) from None
+        needs = operation.required_permissions(draft.change)
+        missing = await missing_permissions(self.admin, needs, operation.not_done_text(draft.change))
+        return self._complete_plan(draft, identity, missing)
+
+    async def refusals(self, change: Change) -> tuple[GuardRefusal, ...]:
+        """Return the guard objections and missing permissions for a change that cannot be planned yet."""
+        operation, identity = operation_for(change), await self._verified_identity(change)
+        change = await operation.resolve_scope(self.admin, change)
+        missing = await missing_permissions(
+            self.admin, operation.required_permissions(change), operation.not_done_text(change)
+        )
+        return (
+            *self._guard.refusals(_guarded_change(change, identity.cluster_id, is_internal=False)),
+            *missing,
+        )
+
+    async def _verified_identity(self, change: Change) -> ClusterInfo:
+        """Read the cluster's identity. Raises `GuardError` if one of its addresses leads to another cluster."""
+        try:
+            if self._verify_cluster is not None:
+                await self._verify_cluster()
+            return await self.admin.identity()
+        except WrongClusterError as error:
+            raise wrong_cluster_refusal(error, operation_for(change).not_done_text(change)) from error
+
+    def _complete_plan(
+        self, draft: PlanDraft, identity: ClusterInfo, missing: Sequence[GuardRefusal]
+    ) -> ChangePlan:
+        """Build the full plan from an operation's draft, adding the shell commands, confirmation and refusals."""
+        change, operation = draft.change, operation_for(draft.change)
+        is_internal = draft.impact is not None and draft.impact.is_internal
+        kafka_args = operation.kafka_command_args(change)
+        objections = self._guard.refusals(
+            _guarded_change(change, identity.cluster_id, is_internal=is_internal)
+        )
+        return ChangePlan(
+            change=change,
+            operation=operation.name,
+            subject=operation.subject(change),
+            cluster_id=identity.cluster_id,
+            mode=identity.mode,
+            request=draft.request,
+            receiver=draft.receiver or identity.receiver,
+            facts=draft.facts,
+            impact=draft.impact,
+            warnings=(*self._guard.near_misses(operation.topics(change)), *draft.warnings),
+            undo=draft.undo,
+            command=format_ktui_command(operation.command_args(change), self._target),
+            kafka_command=format_kafka_command(kafka_args, self._target) if kafka_args else None,
+            confirmation=operation.confirmation(change),
+            refusals=(*objections, *missing),
+            definitions=draft.definitions,
+        )
+
+    async def validate(self, change: Change) -> ChangeResult:
+        """Ask the controller to validate the change without applying it, if the operation supports that.
+
+        Raises RequestError with the controller's message if the change is rejected.
+        """
+        operation = operation_for(change)
+        operation.check(change)
+        return await operation.validate(self.admin, change, self._target.timeout_s)
+
+    async def apply(
+        self, plan: ChangePlan, *, typed: str | None = None, report: ReportProgress | None = None
+    ) -> ChangeOutcome:
+        """Apply a plan and poll until the change has taken effect.
+
+        `typed` is the text that the user entered as confirmation. `report` is called at each stage.
+
+        Raises `GuardError` if a guard stopped the change, RequestError if the cluster refused it, and
+        `UnknownOutcomeError` if it was sent but not confirmed. Any other AdapterError means that it was not sent,
+        and its message says so.
+        """
+        try:
+            return await self._apply(plan, typed, report)
+        except (GuardError, RequestError, UnknownOutcomeError, ConfigError):
+            raise
+        except AdapterError as error:
+            undone = OPERATIONS_BY_NAME[plan.operation].not_done_text(plan.change)
+            raise (
+                error if str(error).startswith(undone) else with_message(error, f"{undone}: {error}")
+            ) from error
+
+    async def _apply(
+        self, plan: ChangePlan, typed: str | None, report: ReportProgress | None
+    ) -> ChangeOutcome:
+        """Check the guards, save topic definitions, log the intent and send the change."""
+        notify = report or _ignore_progress
+        notify(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
+        intent = self._planned_intent(plan)
+        saved_to: tuple[Path, ...] = ()
+        try:
+            await self._enforce_guards(plan, typed)
+            saved_to = await asyncio.to_thread(self._save_definitions, plan)
+            if saved_to:
+                saved = {"saved_to": [str(path) for path in saved_to]}
+                intent = replace(intent, parameters={**intent.parameters, **saved})
+            await asyncio.to_thread(self._audit.write_intent, intent)
+        except (GuardError, AuthorizationError) as refused:
+            await asyncio.to_thread(_delete_definitions, saved_to)
+            await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
+            raise
+        try:
+            outcome, audit_note = await self._send_and_audit(plan, intent, notify)
+        except UnknownOutcomeError:
+            raise
+        except AdapterError:
+            await asyncio.to_thread(_delete_definitions, saved_to)
+            raise
+        self._on_done(plan.change)
+        notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
+        return replace(outcome, saved_to=saved_to, notes=notes)
+
+    async def _enforce_guards(self, plan: ChangePlan, typed: str | None) -> None:
+        """Raise if a guard, a missing permission, the confirmation or the final recheck forbids the change.
+
+        The cluster's identity is read again, because it may have changed since planning.
+        """
+        operation = OPERATIONS_BY_NAME[plan.operation]
+        identity = await self._verified_identity(plan.change)
+        is_internal = plan.impact is not None and plan.impact.is_internal
+        objections = self._guard.refusals(
+            _guarded_change(plan.change, identity.cluster_id, is_internal=is_internal)
+        )
+        missing = [refusal for refusal in plan.refusals if refusal.guard is GuardName.PERMISSION]
+        for refusal in (*objections, *missing):
+            raise refusal.as_error()
+        check_same_cluster(plan.cluster_id, identity.cluster_id)
+        check_confirmation(
+            operation.subject(plan.change), operation.done, operation.confirmation(plan.change), typed
+        )
+        try:
+            await operation.recheck(self.admin, plan.change)
+        except WrongClusterError as error:
+            raise wrong_cluster_refusal(error, operation.not_done_text(plan.change)) from error
+
+    def _save_definitions(self, plan: ChangePlan) -> tuple[Path, ...]:
+        """Save the definitions of the topics to delete and return their paths. If one fails, none is kept."""
+        saved: list[Path] = []
+        try:
+            for definition in plan.definitions:
+                path = save_definition(
+                    definition,
+                    self._paths.definitions,
+                    cluster_id=plan.cluster_id,
+                    recreate=format_create_command(definition.as_spec(), self._target),
+                )
+                saved.append(path)
+        except GuardError:
+            _delete_definitions(saved)
+            raise
+        return tuple(saved)
+
+    async def _send_and_audit(
+        self, plan: ChangePlan, intent: AuditIntent, report: ReportProgress
+    ) -> tuple[ChangeOutcome, str | None]:
+        """Apply the change and log its result, even on failure or cancellation.
+
+        Returns the outcome, and a warning if the result could not be logged.
+        """
+        operation, listener = OPERATIONS_BY_NAME[plan.operation], _StageTracker(report)
+        context = ApplyContext(self.admin, self._wait_policy, self._target.timeout_s, listener.hear)
+        result, detail = "unknown", "ktui exited before the outcome was known"
+        audit_note: str | None = None
+        try:
+            outcome = evaluate_evidence(await operation.apply(context, plan, plan.change))
+            result, detail = outcome.state.value, outcome.sentence
+        except RequestError as error:
+            result, detail = "refused", f"{error.name}: {error}"
+            raise
+        except UnknownOutcomeError as error:
+            result, detail = "unknown", str(error)
+            raise
+        except AdapterError as error:
+            result, detail = "not sent", str(error)
+            raise
+        except asyncio.CancelledError:
+            result = "not sent" if listener.stage is ChangeStage.CHECKING else result
+            detail = operation.interruption_message(plan.change, listener.stage)
+            report(ChangeProgress(ChangeStage.INTERRUPTED, detail))
+            raise
+        finally:
+            audit_note = self._audit.write_result(intent, result, detail)
+        return outcome, audit_note
+
+    def _unplanned_intent(self, change: Change) -> AuditIntent:
+        """Build the audit entry for a change that was refused before it could be planned."""
+        operation, cluster_id = operation_for(change), self.snapshot().cluster_id
+        return AuditIntent(
+            operation.name, operation.subject(change), {}, cluster_id, self._target.name, self._principal
+        )
+
+    def _planned_intent(self, plan: ChangePlan) -> AuditIntent:
+        """Build the audit entry for a plan."""
+        parameters = OPERATIONS_BY_NAME[plan.operation].parameters(plan, plan.change)
+        return AuditIntent(
+            plan.operation, plan.subject, parameters, plan.cluster_id, self._target.name, self._principal
+        )
+
+
+class _StageTracker:
+    """A progress callback wrapper that remembers the latest stage of a change. The LOST stage is never overwritten."""
+
+    def __init__(self, report: ReportProgress) -> None:
+        self._report = report
+        self.stage = ChangeStage.CHECKING
+
+    def hear(self, progress: ChangeProgress) -> None:
+        """Record the stage and forward the progress report."""
+        if self.stage is not ChangeStage.LOST:
+            self.stage = progress.stage
+        self._report(progress)
+
+
+def _guarded_change(change: Change, cluster_id: str | None, *, is_internal: bool) -> GuardedChange:
+    """Collect the facts about a change that the guards check."""
+    operation = operation_for(change)
+    return GuardedChange(
+        operation.subject(change),
+        operation.done,
+        cluster_id,
+        operation.spares_internal,
+        is_internal,
+        tuple(operation.topics(change)),
+    )
+
+
+def _with_required_permissions(error: AuthorizationError, operation: Operation[Any]) -> AdapterError:
+    """Return the error with all permissions that the operation requires added to its message.
+
+    The first missing permission is often implied by the required ones, and the user should only have to request
+    them once.
+    """
+    use = operation.uses[0]
+    if not use.rights:
+        return error
+    permissions = " and ".join(grant.text for grant in use.rights)
+    return with_message(error, f"{str(error).rstrip('.')}. To {use.what}, you need {permissions}.")
+
+
+def _delete_definitions(definitions: Sequence[Path]) -> None:
+    """Delete the saved definition files of topics that were not deleted after all, ignoring errors."""
+    for path in definitions:
+        with contextlib.suppress(OSError):
+            path.unlink()
+
+
+def _ignore_progress(progress: ChangeProgress) -> None:
+    del progress

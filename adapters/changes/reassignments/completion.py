@@ -1,0 +1,92 @@
+"""Waits for submitted reassignments to finish."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle
+from ktui.adapters.changes.reassignments.planner import Replicas
+from ktui.adapters.changes.reassignments.progress import fetch_reassignments
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import NoResponseError
+
+_POLL_INTERVAL_FACTOR: Final = 5
+"""The multiple of the usual poll interval that is used for reassignments, which are slow."""
+_OUTAGE_WAIT_FACTOR: Final = 20
+"""The multiple of the usual timeout for which polling continues while reassignments cannot be listed."""
+MisplacedPartitions = Mapping[TopicPartition, Replicas | None]
+"""The current replicas of partitions that are not on their target brokers, with None for a missing partition."""
+
+
+async def wait_for_reassignments(
+    context: ApplyContext, asked: Mapping[TopicPartition, Replicas], throttle: ReassignmentThrottle
+) -> MisplacedPartitions | Unknown:
+    """Wait until the reassignments have ended, and return the partitions that are not on their target brokers.
+
+    Returns UNKNOWN if the final check fails. Raises NoResponseError if the cluster stops reporting
+    reassignments.
+    """
+    deadline = context.patience.deadline()
+    while True:
+        running = await _list_with_retries(context)
+        throttle.note_running(running)
+        moving = asked.keys() & running.keys()
+        if moving:
+            deadline = context.patience.deadline()
+            done = len(asked) - len(moving)
+            context.report_waiting(f"Reassigning: {done:,} of {format_count(len(asked), 'partition')} done.")
+            await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
+            continue
+        # If a partition is neither moving nor in place, the metadata may just be stale.
+        misplaced = await _find_misplaced(context.admin, asked)
+        if misplaced == {} or not await context.patience.pause(deadline):
+            return misplaced
+
+
+async def _list_with_retries(context: ApplyContext) -> Mapping[TopicPartition, Reassignment]:
+    """Return the running reassignments. Raises NoResponseError if they cannot be listed for a long time.
+
+    The retries are generous because a reassignment survives a controller failover.
+    """
+    deadline = time.monotonic() + _OUTAGE_WAIT_FACTOR * context.patience.wait_s
+    while True:
+        running = await best_effort(
+            fetch_reassignments(context.admin, context.timeout_s), within_s=context.timeout_s
+        )
+        if running is not UNKNOWN:
+            return running
+        if time.monotonic() > deadline:
+            raise NoResponseError("The cluster has stopped reporting its reassignments.")
+        context.report_waiting("Cannot list the reassignments in progress. Retrying.")
+        await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
+
+
+async def _find_misplaced(
+    admin: AdminClient, targets: Mapping[TopicPartition, Replicas]
+) -> MisplacedPartitions | Unknown:
+    """Return the partitions whose replicas differ from the target, or UNKNOWN if the topics cannot be described."""
+    topics = await best_effort(admin.describe_topics(sorted({topic for topic, _ in targets})))
+    if topics is UNKNOWN:
+        return UNKNOWN
+    current = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
+    return {key: current.get(key) for key, new in targets.items() if set(current.get(key, ())) != set(new)}
+
+
+def explain_misplaced(left: MisplacedPartitions) -> Iterator[str]:
+    """Yield an explanation for the first misplaced partition, if there is one."""
+    for (topic, index), brokers in list(left.items())[:1]:
+        if brokers is None:
+            yield f"{topic}-{index} no longer exists, or you are not authorized to describe it."
+        else:
+            yield (
+                f"{topic}-{index} has replicas {', '.join(map(str, brokers))} and is no longer being "
+                "reassigned. The reassignment was cancelled or never started."
+            )

@@ -1,0 +1,111 @@
+"""Estimates how much data a reassignment copies to each broker, and whether the disks can hold it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Collection, Mapping
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.reassignments.planner import Replicas
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
+from ktui.adapters.client.types import TopicPartition
+
+_MAX_LISTED_BROKERS: Final = 5
+_UNITS: Final = ("bytes", "KiB", "MiB", "GiB", "TiB")
+Placement = Mapping[TopicPartition, Replicas]
+
+
+async def copy_warnings(
+    admin: AdminClient, now: Placement, moves: Placement, up: Collection[int], stored: Mapping[int, int]
+) -> tuple[str, ...]:
+    """Query the log directories of the brokers involved, and return warnings about the data to be copied.
+
+    Returns () if no replica is added.
+    """
+    copied = {key: new for key, new in moves.items() if set(new) - set(now[key])}
+    wanted: dict[str, list[int]] = {}
+    for topic, index in copied:
+        wanted.setdefault(topic, []).append(index)
+    brokers = sorted({broker for key, new in copied.items() for broker in (*now[key], *new) if broker in up})
+    describe = partial(describe_log_dirs, partitions=wanted)
+    responses = await asyncio.gather(
+        *(
+            best_effort(admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe))
+            for broker in brokers
+        )
+    )
+    disks = {
+        broker: log_dirs
+        for broker, log_dirs in zip(brokers, responses, strict=True)
+        if log_dirs is not UNKNOWN
+    }
+    return describe_copy_size(now, copied, disks, stored) if copied else ()
+
+
+def describe_copy_size(
+    now: Placement, moves: Placement, disks: Mapping[int, LogDirs], stored: Mapping[int, int] | None = None
+) -> tuple[str, ...]:
+    """Return messages that say how much data each broker receives and whether it has enough disk space.
+
+    A partition's size is that of its largest replica, because the others may lag. `stored` holds the bytes per
+    broker.
+    """
+    gained, lost = Counter[int](), Counter[int]()
+    for (topic, index), new in moves.items():
+        held = (disks[broker].replica_bytes.get(topic, {}) for broker in now[topic, index] if broker in disks)
+        size = max((sizes[index] for sizes in held if index in sizes), default=None)
+        if size is None:
+            return (f"The amount of data to copy is unknown: no broker reports the size of {topic}-{index}.",)
+        gained.update(dict.fromkeys(sorted(set(new) - set(now[topic, index])), size))
+        lost.update(dict.fromkeys(set(now[topic, index]) - set(new), size))
+    if not gained.total():
+        return ()
+    free = {
+        broker: free_bytes for broker in gained if (free_bytes := _free_bytes(disks.get(broker))) is not None
+    }
+    parts = [
+        f"{_format_size(size)} to broker {broker}{f' ({_format_size(free[broker])} free)' if broker in free else ''}"
+        for broker, size in gained.most_common(_MAX_LISTED_BROKERS)
+    ]
+    more = ", …" if len(gained) > _MAX_LISTED_BROKERS else "."
+    total = f"{_format_size(gained.total())} in total: " if len(gained) > 1 else ""
+    return (
+        f"This copies {total}{', '.join(parts)}{more}",
+        *(
+            f"Broker {broker} does not have enough free disk space."
+            for broker, free_bytes in free.items()
+            if gained[broker] > free_bytes
+        ),
+        *_new_fullest_warning(stored or {}, gained, lost),
+    )
+
+
+def _new_fullest_warning(
+    stored: Mapping[int, int], gained: Counter[int], lost: Counter[int]
+) -> tuple[str, ...]:
+    """Return a warning if relieving the fullest broker would make another broker even fuller."""
+    projected = {broker: held + gained[broker] - lost[broker] for broker, held in stored.items()}
+    before, after = (max(sizes, key=sizes.__getitem__, default=-1) for sizes in (stored, projected))
+    if before == after or not lost[before] or projected[after] <= stored[before]:
+        return ()
+    return (
+        f"Broker {after} will store {_format_size(projected[after])}, more than broker {before} does now.",
+    )
+
+
+def _free_bytes(disks: LogDirs | None) -> int | None:
+    """Return a broker's usable disk space, or None unless it has exactly one log directory.
+
+    Several directories may share a volume, and the broker chooses among them.
+    """
+    return disks.directories[0].usable_bytes if disks is not None and len(disks.directories) == 1 else None
+
+
+def _format_size(count: int) -> str:
+    power = min(max(count.bit_length() - 1, 0) // 10, len(_UNITS) - 1)
+    return f"{count / 1024**power:,.{1 if power else 0}f} {_UNITS[power]}"

@@ -1,0 +1,101 @@
+"""Decides whether observing a group for longer could improve the diagnosis. Does no I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from math import inf
+from typing import Final
+
+from ktui.adapters.groups.causes.churn import flapping_members, may_be_flapping
+from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
+from ktui.adapters.groups.causes.rules import REBALANCE_S, may_end_soon
+from ktui.adapters.groups.causes.stalls import (
+    USUAL_PAUSE_S,
+    has_paused,
+    is_busy_elsewhere,
+    is_stalled,
+    partitions_by_member,
+    uses_manual_assignment,
+)
+from ktui.adapters.groups.causes.throughput import (
+    BEHIND_S,
+    commit_times,
+    has_enough_commits,
+    may_fall_behind,
+    throughput_if_falling_behind,
+    time_lag_s,
+)
+from ktui.adapters.groups.causes.throughput_rules import is_undecided
+from ktui.adapters.groups.model import GroupDetail, LagStatus
+
+MAX_INSPECTION_S: Final = 55.0
+"""The longest useful observation. The sessions of dead members have expired by then."""
+_THROUGHPUT_WINDOW_S: Final = 35.0
+"""The span of commits that shows whether a member is falling behind."""
+_CHURN_WINDOW_S: Final = 8.0
+"""The time within which frequent member churn becomes visible."""
+
+
+def with_known_stalls(facts: GroupFacts, watched: GroupDetail | None) -> GroupFacts:
+    """Return the facts with partitions marked as fully observed if `watched` shows them stalled at the same offset."""
+    seen = () if watched is None else watched.parts or ()
+    stuck = {((part.topic, part.index), part.committed) for part in seen if part.status is LagStatus.STALLED}
+    parts = (
+        replace(part, watched_s=inf) if (part.key, part.committed) in stuck else part for part in facts.parts
+    )
+    return replace(facts, parts=tuple(parts)) if stuck else facts
+
+
+def is_inconclusive(facts: GroupFacts) -> bool:
+    """Return whether observing the group for longer could change the diagnosis.
+
+    If its history is known, a healthy group can be recognized immediately.
+    """
+    if facts.watched_s >= MAX_INSPECTION_S:
+        return False
+    if facts.is_awaited:
+        return True
+    if may_be_flapping(facts.rosters, facts.now) and not flapping_members(facts.rosters, facts.now):
+        return True
+    if not facts.members:
+        return uses_manual_assignment(facts) and _may_be_stalled(facts, facts.parts)
+    if not facts.knows_past and facts.watched_s < _CHURN_WINDOW_S:
+        return True
+    if facts.moving_since is not None:
+        return facts.now - facts.moving_since < REBALANCE_S
+    return (
+        any(may_end_soon(part, facts.now) for part in facts.parts)
+        or any(_may_be_stalled(facts, parts) for parts in partitions_by_member(facts))
+        or any(_may_fall_behind(parts, facts.now) for parts in partitions_by_member(facts))
+        or is_undecided(facts)
+    )
+
+
+def _may_be_stalled(facts: GroupFacts, parts: Sequence[PartitionFacts]) -> bool:
+    """Return whether one of a member's partitions has paused without a confirmed stall, and the member is not
+    busy elsewhere.
+    """
+    now = facts.now
+    paused = [
+        part
+        for part in parts
+        if part.stalled_since(now) is not None
+        and not is_stalled(part, now)
+        and (has_paused(part, now) or not part.moves)
+    ]
+    return bool(paused) and not is_busy_elsewhere(parts, paused, now)
+
+
+def _may_fall_behind(parts: Sequence[PartitionFacts], now: float) -> bool:
+    """Return whether a member is consuming with lag, but has too few commits to show whether the lag keeps growing."""
+    timestamps = commit_times(parts, now)
+    if (
+        not timestamps
+        or now - timestamps[-1] >= BEHIND_S
+        or timestamps[-1] - timestamps[0] >= _THROUGHPUT_WINDOW_S
+    ):
+        return False
+    if not has_enough_commits(timestamps):
+        return any(time_lag_s(part, now) > USUAL_PAUSE_S for part in parts)
+    return may_fall_behind(parts, timestamps) and throughput_if_falling_behind(parts, now) is None

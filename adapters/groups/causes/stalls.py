@@ -1,0 +1,160 @@
+"""Detects stalled partitions, and whether their member is busy with other partitions. Does no I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from functools import lru_cache
+from typing import Final
+
+from ktui.adapters.groups.causes.churn import flapping_members
+from ktui.adapters.groups.causes.facts import GroupFacts, PartitionFacts
+from ktui.adapters.groups.causes.throughput import BEHIND_S, time_lag_s
+from ktui.adapters.groups.off_by_one import MIN_OFF_BY_ONE_PARTITIONS, was_at_end
+
+MAX_OBSERVATION_S: Final = 30.0
+"""The longest time to wait for a commit, even if the group commits less often."""
+USUAL_PAUSE_S: Final = 6.0
+"""The default bound on the pause between commits. Clients commit every 5 s by default."""
+_LONG_PAUSE_FACTOR: Final = 1.5
+"""The multiple of the usual commit interval from which a pause counts as long."""
+_SAME_COMMIT_S: Final = 1.0
+"""Commits within this time count as one commit."""
+
+
+def is_stalled(part: PartitionFacts, now: float) -> bool:
+    """Return whether the partition has exceeded its stall timeout and was observed long enough to miss a commit."""
+    return exceeds_stall_timeout(part, now) and part.watched_s >= min(MAX_OBSERVATION_S, _long_pause_s(part))
+
+
+def exceeds_stall_timeout(part: PartitionFacts, now: float) -> bool:
+    """Return whether the partition has exceeded its stall timeout, going by commit times alone."""
+    since = part.stalled_since(now)
+    return since is not None and now - since >= part.stall_timeout_s
+
+
+def has_paused(part: PartitionFacts, now: float) -> bool:
+    """Return whether the partition has gone without a commit for longer than usual, which is not yet a stall."""
+    since = part.moved_at if part.is_dated_ahead(now) else part.stalled_since(now)
+    return since is not None and now - since > _long_pause_s(part)
+
+
+def _long_pause_s(part: PartitionFacts) -> float:
+    """Return the time without a commit that is unusually long for this partition."""
+    return max(USUAL_PAUSE_S, _LONG_PAUSE_FACTOR * (part.usual_pause_s or 0))
+
+
+def last_member_left_at(facts: GroupFacts) -> float | None:
+    """Return when the last member left, or None if the group has members or none are known."""
+    last = facts.rosters[-1] if len(facts.rosters) > 1 else None
+    return None if last is None or last.members else last.at
+
+
+def uses_manual_assignment(facts: GroupFacts) -> bool:
+    """Return whether a consumer commits for the group without joining it, and so assigns partitions manually."""
+    gone_at = last_member_left_at(facts)
+    read_at = max(
+        (part.moved_at for part in facts.parts if part.moves and part.stalled_since(facts.now) is not None),
+        default=None,
+    )
+    return facts.commits_without_members or (
+        gone_at is not None and read_at is not None and read_at > gone_at + _SAME_COMMIT_S
+    )
+
+
+def partitions_by_member(facts: GroupFacts) -> Iterable[list[PartitionFacts]]:
+    """Return one list of partitions for each member. If assignments are unknown, unowned partitions form one
+    more list.
+    """
+    by_owner: dict[str, list[PartitionFacts]] = {}
+    has_assignments = all(member.assigned is not None for member in facts.members)
+    for part in facts.parts:
+        if part.owner is not None or not has_assignments:
+            by_owner.setdefault("" if part.owner is None else part.owner.id, []).append(part)
+    return by_owner.values()
+
+
+def is_busy_elsewhere(
+    parts: Sequence[PartitionFacts], standing: Sequence[PartitionFacts], now: float
+) -> bool:
+    """Return whether the member of the stalled partitions (`standing`) is working through lag in another one.
+
+    Such a member processes its partitions one after the other and lags on all of them.
+    """
+    return any(
+        has_paused(part, now) or time_lag_s(part, now) >= BEHIND_S
+        for part in _advanced_since_stall(parts, standing, now)
+    )
+
+
+def is_off_by_one(facts: GroupFacts) -> bool:
+    """Return whether the group seems to commit the offset of its last processed record instead of the next one."""
+    short = 0
+    for part in facts.parts:
+        if part.committed is None or not part.end:
+            continue
+        if part.committed == part.end:
+            return False
+        record = part.unread
+        if record is not None and record.at is not None and part.moves and _is_on_last_record(part):
+            if was_at_end(part.moved_at, record.at):
+                return False
+            short += 1
+    return short >= MIN_OFF_BY_ONE_PARTITIONS
+
+
+def _is_on_last_record(part: PartitionFacts) -> bool:
+    """Return whether the committed offset points at the partition's last record."""
+    return part.lag == 1 and part.unread is not None and part.unread.offset == part.committed
+
+
+@lru_cache(maxsize=1)
+def stuck_partitions(facts: GroupFacts) -> dict[PartitionFacts, tuple[PartitionFacts, ...]]:
+    """Map each partition on which a member is stuck to the member's other partitions that wait behind it.
+
+    If a member has stalled entirely, the partition that it was last working on is blamed.
+    """
+    if not facts.members or facts.moving_since is not None or flapping_members(facts.rosters, facts.now):
+        return {}
+    found: dict[PartitionFacts, tuple[PartitionFacts, ...]] = {}
+    off_by_one = is_off_by_one(facts)
+    for parts in partitions_by_member(facts):
+        unread = (part for part in parts if not (off_by_one and _is_on_last_record(part)))
+        stalled = [part for part in unread if is_stalled(part, facts.now)]
+        if stalled and not is_busy_elsewhere(parts, stalled, facts.now):
+            blamed = (
+                stalled
+                if _advanced_since_stall(parts, stalled, facts.now)
+                else _last_active_partitions(parts, stalled)
+            )
+            waiting = tuple(set(stalled) - set(blamed))
+            found |= dict.fromkeys(blamed, waiting)
+    return found
+
+
+def _last_active_partitions(
+    parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts]
+) -> Sequence[PartitionFacts]:
+    """Return the stalled partitions that the member was most likely working on when it stopped.
+
+    These committed last among those with records waiting. If none had any, it is the first to receive a record.
+    """
+    last_commit_at = max((part.moved_at for part in parts if part.moves), default=0.0)
+    pending = [part for part in stalled if _unread_since(part) <= last_commit_at]
+    if not pending:
+        return [min(stalled, key=_unread_since)]
+    latest = max(part.moved_at for part in pending)
+    last = [part for part in pending if latest - part.moved_at < _SAME_COMMIT_S]
+    return [part for part in last if (part.committed or 0) > (part.start or 0)] or last
+
+
+def _unread_since(part: PartitionFacts) -> float:
+    """Return the timestamp of the partition's first unread record, or 0 if unknown."""
+    return 0.0 if part.unread is None or part.unread.at is None else part.unread.at
+
+
+def _advanced_since_stall(
+    parts: Sequence[PartitionFacts], stalled: Sequence[PartitionFacts], now: float
+) -> list[PartitionFacts]:
+    """Return the member's other partitions that were committed after the stalled ones stopped."""
+    since, excluded = max(part.stalled_since(now) or now for part in stalled), set(stalled)
+    return [part for part in parts if part.moves and part.moved_at > since and part not in excluded]

@@ -1,0 +1,186 @@
+"""Reads a group's partition of `__consumer_offsets` backwards, from its end towards its start."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
+
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.leaders import unknown_topic
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.steps import run_steps
+from ktui.adapters.groups.history.generations import build_generations
+from ktui.adapters.groups.history.log_scan import LogScan
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.offsets_topic import partition_of
+from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS
+
+_FETCH_BYTES: Final = 1 << 20
+"""The maximum number of bytes per fetch."""
+_TYPICAL_COMMIT_BYTES: Final = 150.0
+"""The typical size of a commit record, including its batch header."""
+_MIN_FETCH_BYTES: Final = 1 << 14
+_OVERSHOOT_FACTOR: Final = 2
+_MAX_RANGE_GROWTH: Final = 16
+"""The largest factor by which the next offset range grows where most records were compacted away."""
+_RESPONSE_TIMEOUT_S: Final = 5.0
+
+_SHARE_GROUP_NOTICE: Final = (
+    "only membership is shown, because share group offsets are not stored in this log"
+)
+
+
+class ReadLimits(NamedTuple):
+    """The maximum bytes and seconds to spend on one read of the commit log."""
+
+    most_bytes: int = 64 << 20
+    most_s: float = 10.0
+
+
+LIMITS: Final = ReadLimits()
+
+
+async def read_group_log(
+    pool: BrokerPool, group: str, topics: Mapping[bytes, str] | None = None, *, limits: ReadLimits = LIMITS
+) -> GroupLog:
+    """Read a group's commits and generations as far back as the log is complete and the limits allow.
+
+    `topics` maps topic IDs to names, for assignments under the newer protocols. Failures are reported in the
+    result rather than raised as AdapterError. Nothing is joined, committed or created.
+    """
+    try:
+        location = await _locate_group_log(pool, group)
+        reader = _BackwardReader(group, location, limits)
+        await reader.run()
+        return await reader.result(topics or {})
+    except AdapterError as error:
+        is_denied = isinstance(error, AuthorizationError)
+        return GroupLog(group, read_at=_now_ms(), reason=str(error), is_denied=is_denied)
+
+
+class _LogLocation(NamedTuple):
+    """A group's partition of `__consumer_offsets`, with its offset range and a reader."""
+
+    reader: PartitionReader
+    partition: int
+    start: int
+    end: int
+
+
+async def _locate_group_log(pool: BrokerPool, group: str) -> _LogLocation:
+    """Find the partition of `__consumer_offsets` that stores the group, and its offset range."""
+    reader = await PartitionReader.open(
+        KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S), CONSUMER_OFFSETS, read_committed=False
+    )
+    if not reader.partitions:
+        raise unknown_topic(CONSUMER_OFFSETS)
+    index = partition_of(group, len(reader.partitions))
+    offsets = (await reader.range_of(index)).offsets
+    return _LogLocation(reader, index, offsets.start, offsets.stop)
+
+
+class _BackwardReader:
+    """A reader that scans a group's commit log backwards, in offset ranges that each fill about one response."""
+
+    def __init__(self, group: str, location: _LogLocation, limits: ReadLimits) -> None:
+        self._group = group
+        self._location = location
+        self._limits = limits
+        self._scan = LogScan(group, location.end)
+        self._bytes_per_offset = _TYPICAL_COMMIT_BYTES
+        """The recently observed number of bytes per offset."""
+        self._bytes = 0
+        self._reason: str | None = None
+
+    async def run(self) -> None:
+        """Read backwards until the start of the log or a limit is reached."""
+        until = time.monotonic() + self._limits.most_s
+        scan, start = self._scan, self._location.start
+        while scan.position > start:
+            if self._bytes >= self._limits.most_bytes:
+                self._reason = (
+                    f"only the newest {self._limits.most_bytes / (1 << 20):g} MiB of the log were read"
+                )
+                return
+            end, before = scan.position, self._bytes
+            wanted = min(_FETCH_BYTES, self._limits.most_bytes - before)
+            first = max(start, end - max(1, int(wanted / self._bytes_per_offset)))
+            try:
+                async with asyncio.timeout(until - time.monotonic()):
+                    chunks = await self._fetch_range(first, end, wanted)
+            except TimeoutError:
+                self._reason = f"only part of the log was read within the {self._limits.most_s:g}s time limit"
+                return
+            except ThrottledError as error:
+                self._reason = str(error)
+                return
+            if chunks is None:
+                continue
+            for data, batches in reversed(chunks):
+                await run_steps(scan.take(data, batches))
+            scan.skip_to(first)
+            self._bytes_per_offset = max(
+                (self._bytes - before) / (end - first), self._bytes_per_offset / _MAX_RANGE_GROWTH
+            )
+
+    async def _fetch_range(
+        self, first: int, end: int, wanted: int
+    ) -> list[tuple[bytes, Sequence[RecordBatch]]] | None:
+        """Fetch the batches between two offsets, or return None if the range holds far more than `wanted` bytes."""
+        chunks = []
+        while first < end:
+            data, batches = await self._fetch(
+                first, int((end - first) * self._bytes_per_offset) + _MIN_FETCH_BYTES
+            )
+            if not batches:
+                break
+            chunks.append((data, batches))
+            after = batches[-1].last_offset + 1
+            density = len(data) / (after - first)
+            if (end - after) * density > _OVERSHOOT_FACTOR * wanted:
+                self._bytes_per_offset = max(density, _OVERSHOOT_FACTOR * self._bytes_per_offset)
+                return None
+            first = after
+        return chunks
+
+    async def _fetch(self, first: int, max_bytes: int) -> tuple[bytes, Sequence[RecordBatch]]:
+        """Fetch the data and batches from offset `first` on, and count the bytes towards the limit."""
+        fetched = await self._location.reader.fetch(
+            self._location.partition, first, min(max_bytes, _FETCH_BYTES)
+        )
+        self._bytes += len(fetched.data)
+        return fetched.data, fetched.batches
+
+    async def result(self, topics: Mapping[bytes, str]) -> GroupLog:
+        """Return the commits and generations that were read."""
+        scan = self._scan
+        read_at = max(_now_ms(), scan.newest_ms)  # The local clock may be behind the brokers' clocks.
+        whole_from = scan.whole_from
+        if whole_from is None and scan.position < self._location.end:
+            whole_from = read_at
+        is_complete = scan.position <= self._location.start
+        history = await run_steps(
+            build_generations(scan.records(), scan.whole_offset, topics, is_complete=is_complete)
+        )
+        if history.is_share and self._reason is None:
+            self._reason = _SHARE_GROUP_NOTICE
+        return GroupLog(
+            self._group,
+            await run_steps(scan.commits()),
+            history.generations,
+            whole_from,
+            read_at,
+            self._reason,
+            self._location.partition,
+            self._bytes,
+        )
+
+
+def _now_ms() -> int:
+    return round(time.time() * 1000)

@@ -1,0 +1,249 @@
+"""Reads groups for CLI commands, either once or repeatedly for a short time to measure a trend."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Final
+
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
+from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestError
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
+from ktui.adapters.groups.history.commit_patterns import CommitPatternQueue, ReadCommitPatterns
+from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.listing import GroupLister
+from ktui.adapters.groups.log_offsets import (
+    LeaderRanges,
+    Parts,
+    fetch_ranges,
+    group_by_leader_async,
+    iter_partitions,
+    merge_ranges,
+    offsets_in_partitions,
+    ranges_at_new_leaders,
+)
+from ktui.adapters.groups.model import GroupDetail, GroupListing
+from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, batches, find_topic_consumers, read_groups
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.groups.unread import read_first_records
+
+PERIOD_S: Final = 5.0
+"""The maximum interval between polls while a trend is measured."""
+MAX_TIME_LAG_GROUPS: Final = 1_000
+"""The maximum number of groups whose first unread records are fetched to compute their time lag."""
+MIN_TREND_POLLS: Final = 6
+"""The minimum number of polls for a trend."""
+
+
+class GroupReader(GroupLister):
+    """A one-off reader that lists groups and reads their members, offsets and lag."""
+
+    def __init__(
+        self,
+        pool: LinkPool,
+        snapshot: ClusterSnapshot,
+        *,
+        timeout_s: float,
+        read_habits: ReadCommitPatterns | None = None,
+    ) -> None:
+        super().__init__(pool, snapshot, timeout_s=timeout_s)
+        self._pool = pool
+        self._timeout_s = timeout_s
+        self._read_habits = read_habits
+        """Reads the commit log of groups that stall while they are observed."""
+        self._pattern_queue = CommitPatternQueue()
+
+    async def find(self, name: str) -> GroupListing:
+        """Return the listing of the named group.
+
+        Raises RequestError if the group does not exist or its coordinator does not respond, and NoResponseError
+        if its partition of `__consumer_offsets` is offline.
+        """
+        groups = await self.list_all()
+        if name in groups:
+            return groups[name]
+        if Availability(self._snapshot).is_offline(name):
+            raise NoResponseError(offline_group_message(name))
+        raise group_not_found_error(name, self.faults)
+
+    async def details(
+        self, groups: Sequence[GroupListing], *, over_s: float | None = None
+    ) -> Mapping[str, GroupDetail]:
+        """Return the members, offsets and lag of the groups, by name.
+
+        With `over_s`, poll for that many seconds to measure their trend and status too.
+        """
+        store = GroupStore()
+        store.in_sight = frozenset(group.name for group in groups)
+        await self._poll(groups, store)
+        if over_s is not None:
+            pause = min(PERIOD_S, over_s / MIN_TREND_POLLS)
+            self._pattern_queue, until = CommitPatternQueue(), time.monotonic() + over_s
+            while time.monotonic() < until:
+                due_at = time.monotonic() + pause
+                await self._load_commit_patterns(store, due_at)
+                await asyncio.sleep(due_at - time.monotonic())
+                await self._poll(groups, store)
+        unsure = [group for group in groups if _has_unconfirmed_loss(store.view.details.get(group.name))]
+        if unsure:
+            await self._poll(unsure, store)
+        await self._read_first_unread(store)
+        self._report_hidden_offsets(store.view.details.values())
+        return store.view.details
+
+    async def _load_commit_patterns(self, store: GroupStore, until: float) -> None:
+        """Read the commit patterns of as many queued groups as possible before the deadline `until`."""
+        self._pattern_queue.offer(store.view.details.values())
+        while self._read_habits is not None and time.monotonic() < until:
+            name = self._pattern_queue.next()
+            if name is None:
+                return
+            patterns = await self._pattern_queue.read(name, self._read_habits)
+            await store.write(store.commit_patterns_in_steps(name, patterns))
+
+    def _report_hidden_offsets(self, details: Iterable[GroupDetail]) -> None:
+        """Record a single failure for all groups with hidden offsets, since there may be thousands."""
+        hidden = [detail for detail in details if detail.is_partial]
+        if hidden:
+            where = f"group {hidden[0].name}" if len(hidden) == 1 else f"{len(hidden)} groups"
+            fault = ReadFailure("lag", where, hidden[0].reason or "needs Describe on Topic", time.time())
+            self._faults[fault.what, fault.where] = fault
+
+    async def settings_of(self, details: Iterable[GroupDetail]) -> Mapping[str, TopicSettings]:
+        """Return the settings of the topics on which these groups have lag, as far as they can be read."""
+        names = {part.topic for detail in details for part in detail.parts or () if part.lag}
+        up = next((b.id for b in self._snapshot.brokers if b.state is BrokerState.UP), None)
+        if not names or up is None:
+            return {}
+        try:
+            response = await self._client.on_broker(
+                ApiKey.DESCRIBE_CONFIGS,
+                up,
+                lambda link: fetch_topic_settings(link, sorted(names), TOPIC_NAMES),
+            )
+        except AdapterError as error:
+            fault = ReadFailure("retention", "topics", str(error), time.time())
+            self._faults[fault.what, fault.where] = fault
+            return {}
+        return response.settings
+
+    async def readers_of(self, topic: str) -> list[GroupListing]:
+        """Return the groups that have committed offsets for the topic or members assigned to it, sorted by name."""
+        groups = await self.list_all()
+        known = self._snapshot.topics.get(topic)
+        indexes = range(0 if known is None else known.partition_count)
+        found: set[str] = set()
+
+        async def search_coordinator(broker: int, coordinated: Sequence[GroupListing]) -> None:
+            """Add one coordinator's groups that consume the topic to `found`."""
+            link = self._client.link(ApiKey.OFFSET_FETCH, broker)
+            for batch in batches(coordinated, GROUPS_PER_REQUEST):
+                found.update((await find_topic_consumers(link, batch, topic, indexes))[0])
+
+        await asyncio.gather(
+            *(
+                self._try_request(JobKind.READERS, broker, search_coordinator(broker, coordinated))
+                for broker, coordinated in _group_by_coordinator(groups.values()).items()
+            )
+        )
+        return [group for name, group in groups.items() if name in found]
+
+    async def _poll(self, groups: Sequence[GroupListing], store: GroupStore) -> None:
+        """Read the groups from their coordinators and the offset ranges from the leaders, and store both."""
+        await asyncio.gather(
+            *(
+                self._try_request(JobKind.GROUPS, broker, self._read_coordinator(broker, coordinated, store))
+                for broker, coordinated in _group_by_coordinator(groups).items()
+            )
+        )
+        names = [group.name for group in groups]
+        keys = await store.write(store.keys_in_steps(names))
+        leaders = await group_by_leader_async(self._snapshot.topics, keys)
+        responses = await asyncio.gather(
+            *(self._fetch_ranges(leader, parts) for leader, parts in leaders.items())
+        )
+        await store.write(store.ends_in_steps(store.committed(names), keys, *merge_ranges(responses)))
+
+    async def _fetch_ranges(self, leader: int, parts: Parts) -> LeaderRanges:
+        """Fetch start and end offsets from the known leader, then follow the partitions that it no longer leads."""
+        found = await self._try_request(JobKind.ENDS, leader, fetch_ranges(self._pool, leader, parts))
+        found = found or LeaderRanges({}, {})
+        if len(found.ends) == sum(map(len, parts.values())):
+            return found
+        missing = [key for key in iter_partitions(parts) if key not in found.ends]
+        moved = await ranges_at_new_leaders(self._client, self._snapshot.topics, leader, missing)
+        if len(moved.ends) == len(missing):
+            self._clear_fault(JobKind.ENDS, leader)
+        return merge_ranges((found, moved))
+
+    async def _read_coordinator(self, broker: int, groups: Sequence[GroupListing], store: GroupStore) -> None:
+        """Read the members and offsets of one coordinator's groups into the store."""
+        reports = await self._client.on_broker(
+            ApiKey.DESCRIBE_GROUPS, broker, lambda link: read_groups(link, groups, self._snapshot.topics)
+        )
+        await store.write(store.groups_in_steps(reports, time.time()))
+
+    async def _read_first_unread(self, store: GroupStore) -> None:
+        """Fetch and store the first unread records of the groups with the most lag."""
+        lagging = [detail for detail in store.view.details.values() if detail.lag != 0]
+        lagging.sort(key=lambda detail: detail.lag or 0, reverse=True)
+        names = [detail.name for detail in lagging[:MAX_TIME_LAG_GROUPS]]
+        positions = await store.write(store.offsets_to_fetch_in_steps(names))
+        leaders = await group_by_leader_async(self._snapshot.topics, (position[:2] for position in positions))
+
+        async def fetch_from_leader(parts: Parts) -> None:
+            """Fetch and store the first unread records in one leader's partitions."""
+            leader_positions = await offsets_in_partitions(parts, positions)
+            client = KafkaClient(self._pool, timeout_s=self._timeout_s)
+            found = await read_first_records(client, self._snapshot.topics, leader_positions)
+            await store.write(store.records_in_steps(names, found))
+
+        await asyncio.gather(
+            *(
+                self._try_request(JobKind.RECORDS, leader, fetch_from_leader(parts))
+                for leader, parts in leaders.items()
+            )
+        )
+
+
+def _has_unconfirmed_loss(detail: GroupDetail | None) -> bool:
+    """Return whether a partition appears overtaken by retention, which needs a second poll to confirm.
+
+    The group may only be committing very quickly.
+    """
+    parts = () if detail is None else detail.parts or ()
+    return any(part.lag is not None and part.start is not None and part.lost is None for part in parts)
+
+
+def offline_group_message(name: str) -> str:
+    """Return the message that explains why a group that no broker lists may still exist."""
+    return f"cannot read group {name}: its __consumer_offsets partition has no leader (see `ktui status`)"
+
+
+def group_not_found_error(name: str, faults: Sequence[ReadFailure]) -> RequestError:
+    """Build the error for a group that was not found, naming any brokers that did not respond."""
+    unresponsive = ", ".join(
+        fault.where for fault in faults if (fault.what, fault.where) != OFFLINE_FAILURE_KEY
+    )
+    caveat = f" ({unresponsive} did not respond)" if unresponsive else ""
+    code = ErrorCode.GROUP_ID_NOT_FOUND
+    return RequestError(
+        code,
+        error_code_name(code),
+        f"Group {name} does not exist, or you are not authorized to describe it{caveat}.",
+    )
+
+
+def _group_by_coordinator(groups: Iterable[GroupListing]) -> dict[int, list[GroupListing]]:
+    found: defaultdict[int, list[GroupListing]] = defaultdict(list)
+    for group in groups:
+        found[group.coordinator].append(group)
+    return dict(found)

@@ -1,0 +1,490 @@
+"""Polls consumer groups continuously: visible ones immediately, and the others in rotation.
+
+Each coordinator is polled independently.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from contextlib import suppress
+from typing import Final
+
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.consumer_search import TopicConsumerSearch
+from ktui.adapters.groups.group_lists import COORDINATOR_SETTLE_S
+from ktui.adapters.groups.health import may_be_stuck, needs_record_timestamps
+from ktui.adapters.groups.history.commit_patterns import (
+    READ_INTERVAL_S,
+    CommitPatternQueue,
+    ReadCommitPatterns,
+)
+from ktui.adapters.groups.jobs import CoordinatorJob, JobKind, Jobs
+from ktui.adapters.groups.log_offsets import (
+    LeaderRanges,
+    Parts,
+    fetch_lagging_ranges,
+    group_by_leader_async,
+    iter_partitions,
+    merge_ranges,
+    offsets_in_partitions,
+)
+from ktui.adapters.groups.model import GroupListing, LastActive
+from ktui.adapters.groups.reading import (
+    GROUPS_PER_REQUEST,
+    GroupReport,
+    batches,
+    find_topic_consumers,
+    read_groups,
+)
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.groups.requests.list_groups import list_groups
+from ktui.adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S, GroupPollSchedule
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.groups.unread import read_first_records
+from ktui.aliases import method_aliases
+
+LIST_INTERVAL_S: Final = 10.0
+GROUPS_INTERVAL_S: Final = 5.0
+CONSUMER_SEARCH_INTERVAL_S: Final = 60.0
+RESPONSE_TIMEOUT_S: Final = 5.0
+STEP_S: Final = 0.25
+IDLE_STEP_S: Final = 1.0
+"""The scheduler interval while no group data is visible."""
+BACKGROUND_PUBLISH_DELAY_S: Final = 5.0
+"""The delay before updates to off-screen groups are published, so that screens do not redraw for each."""
+PUBLISH_DELAY_S: Final = 0.05
+"""Updates within this time are published together, such as several brokers' lists or a group's offsets and ends."""
+
+_COMMIT_PATTERNS_JOB: Final = CoordinatorJob(JobKind.HABITS, -1)
+
+
+@method_aliases(look_at="set_interest")
+class GroupPoller:
+    """A background poller that keeps a `GroupsSnapshot` up to date.
+
+    `snapshot` returns the current cluster metadata. `view` is the latest result, which is also passed to
+    `on_view`.
+    """
+
+    def __init__(
+        self,
+        pool: LinkPool,
+        snapshot: Callable[[], ClusterSnapshot],
+        on_view: Callable[[GroupsSnapshot], None] = lambda view: None,
+        read_habits: ReadCommitPatterns | None = None,
+    ) -> None:
+        self.snapshot = snapshot
+        self.pace, self.idle_step_s = 1.0, IDLE_STEP_S
+        self._pool = pool
+        self._store = GroupStore()
+        self._interest = NO_INTEREST
+        self._wakeup = asyncio.Event()
+        self._jobs = Jobs(self._handle_job_failed, self._handle_job_done)
+        self._requested: dict[int, set[str]] = {}
+        """The groups requested from each coordinator in the current interval."""
+        self._pending_ends: dict[int, tuple[set[str], list[Parts]]] = {}
+        """The groups and partitions whose end offsets are waiting to be fetched from each leader."""
+        self._pending_records: dict[int, set[str]] = {}
+        """Groups whose first unread records are to be read from each leader."""
+        self.rounds = GroupPollSchedule(MIN_CYCLE_S)
+        self._priority_schedule = GroupPollSchedule(PRIORITY_CYCLE_S)
+        self._priority_groups: set[str] = set()
+        """Off-screen groups that are new or may be stuck. Their members and first unread records are read too."""
+        self._consumer_search: TopicConsumerSearch | None = None
+        self._on_view = on_view
+        self._read_habits = read_habits
+        self._pattern_queue = CommitPatternQueue()
+        self._publish_timer: asyncio.TimerHandle | None = None
+
+    @property
+    def view(self) -> GroupsSnapshot:
+        return self._store.view
+
+    def set_interest(self, wanted: GroupInterest) -> None:
+        """Set which group data is visible, and start polling it immediately."""
+        if wanted.topic != self._interest.topic:
+            self._consumer_search = None if wanted.topic is None else TopicConsumerSearch(wanted.topic)
+            self._store.take_readers(None)
+            self._jobs.forget(JobKind.READERS)
+        self._interest = wanted
+        self._store.in_sight = wanted.groups
+        self._wakeup.set()
+
+    def remember(self, last_active: Mapping[str, LastActive]) -> None:
+        """Restore the record of which groups an earlier run saw with members."""
+        self._store.last_active = dict(last_active)
+
+    def refresh(self) -> None:
+        """Poll all visible data again immediately."""
+        self._jobs.forget(*JobKind)
+        self._wakeup.set()
+
+    async def run(self) -> None:
+        """Poll until cancelled."""
+        self._publish()
+        try:
+            while True:
+                self._wakeup.clear()
+                self._start_due_jobs()
+                try:
+                    async with asyncio.timeout(self.idle_step_s if self._interest.is_nothing else STEP_S):
+                        await self._wakeup.wait()
+                except TimeoutError:
+                    continue
+        finally:
+            self._jobs.stop()
+
+    def _start_due_jobs(self) -> None:
+        """Start every polling job that is due."""
+        is_idle = self._interest.is_nothing
+        if is_idle and not self._priority_groups and time.monotonic() < self.rounds.due_at:
+            return
+        brokers = self._live_broker_ids()
+        for gone in self._requested.keys() - set(brokers):
+            del self._requested[gone]
+            self._jobs.forget_broker(gone)
+        for broker in brokers:
+            period_s = self.rounds.lasts_s if is_idle else LIST_INTERVAL_S
+            if self._store.awaits_list(broker):
+                period_s = COORDINATOR_SETTLE_S
+            if self._is_due(CoordinatorJob(JobKind.LIST, broker), period_s):
+                self._jobs.start(CoordinatorJob(JobKind.LIST, broker), self._poll_group_list(broker))
+            self._schedule_visible_groups(broker)
+            self._schedule_consumer_search(broker)
+        self._schedule_background_poll()
+        self._schedule_leader_requests()
+        self._schedule_commit_patterns()
+
+    def _schedule_background_poll(self) -> None:
+        """Start polling the next batch of off-screen groups from the priority schedule and the regular one."""
+
+        def is_free(broker: int) -> bool:
+            return not self._jobs.is_running(CoordinatorJob(JobKind.ROUND, broker))
+
+        # Wait for the complete list: a group that is listed later would miss a whole cycle.
+        listed = self.view.listed if self.view.is_listed else ()
+        priority = [
+            group
+            for name in sorted(self._priority_groups)
+            if (group := self.view.by_name.get(name)) is not None
+        ]
+        self._priority_groups = {group.name for group in priority}
+        schedules = (
+            (self._priority_schedule, priority, frozenset[str]()),
+            (self.rounds, listed, self._priority_groups),
+        )
+        for schedule, groups, excluded in schedules:
+            batch = schedule.next(groups, self._interest.groups | excluded, is_free, self.pace)
+            if batch:
+                broker = batch[0].coordinator
+                schedule.spend(len(batch), self.pace)
+                self._jobs.start(
+                    CoordinatorJob(JobKind.ROUND, broker),
+                    self._poll_background_groups(broker, batch, schedule),
+                )
+
+    def _schedule_visible_groups(self, broker: int) -> None:
+        """Start reading the broker's visible groups that have not been read in the current interval."""
+        job = CoordinatorJob(JobKind.GROUPS, broker)
+        if self._jobs.is_running(job):
+            return
+        visible = self._visible_groups(broker)
+        requested = self._requested.setdefault(broker, set())
+        if self._is_due(job, GROUPS_INTERVAL_S):
+            requested.clear()
+        new = [group for group in visible if group.name not in requested]
+        if new:
+            requested.update(group.name for group in new)
+            self._jobs.start(job, self._poll_visible_groups(broker, new))
+
+    def _schedule_consumer_search(self, broker: int) -> None:
+        """Start searching the broker's groups for consumers of the selected topic, if that is due."""
+        job, readers = CoordinatorJob(JobKind.READERS, broker), self._consumer_search
+        if (
+            readers is not None
+            and self._store.has_list(broker)
+            and self._is_due(job, CONSUMER_SEARCH_INTERVAL_S)
+        ):
+            self._jobs.start(job, self._search_consumers(broker, readers))
+
+    def _schedule_leader_requests(self) -> None:
+        """Start the queued requests for end offsets and first unread records on leaders that are idle."""
+        for leader in list(self._pending_ends):
+            job = CoordinatorJob(JobKind.ENDS, leader)
+            if not self._jobs.is_running(job):
+                self._jobs.start(job, self._poll_end_offsets(leader, *self._pending_ends.pop(leader)))
+        for leader in list(self._pending_records):
+            job = CoordinatorJob(JobKind.RECORDS, leader)
+            if not self._jobs.is_running(job):
+                self._jobs.start(job, self._poll_first_unread(leader, self._pending_records.pop(leader)))
+
+    def _schedule_commit_patterns(self) -> None:
+        """Start reading the commit log of the next queued group, if that is due."""
+        if self._read_habits is not None and self._is_due(_COMMIT_PATTERNS_JOB, READ_INTERVAL_S):
+            name = self._pattern_queue.next()
+            if name is not None:
+                self._jobs.start(_COMMIT_PATTERNS_JOB, self._load_commit_patterns(name, self._read_habits))
+
+    async def _load_commit_patterns(self, name: str, read: ReadCommitPatterns) -> None:
+        """Read a group's commit patterns from `__consumer_offsets` and store them."""
+        await self._store.write(
+            self._store.commit_patterns_in_steps(name, await self._pattern_queue.read(name, read))
+        )
+
+    def _is_due(self, job: CoordinatorJob, period_s: float) -> bool:
+        """Return whether the job is not running and its interval, scaled by `pace`, has elapsed."""
+        return not self._jobs.is_running(job) and self._jobs.age_s(job) >= period_s * max(1.0, self.pace)
+
+    def _live_broker_ids(self) -> list[int]:
+        """Return the IDs of all brokers that are not missing."""
+        return [b.id for b in self.snapshot().brokers if b.state is not BrokerState.MISSING]
+
+    def _visible_groups(self, broker: int) -> list[GroupListing]:
+        """Return the visible groups that the broker coordinates."""
+        known = (self.view.by_name.get(name) for name in sorted(self._interest.groups))
+        return [group for group in known if group is not None and group.coordinator == broker]
+
+    def _link(self, broker: int) -> Link:
+        """Return a link to the broker on the lane for group requests."""
+        return self._pool.link(broker, Lane.GROUPS, timeout_s=RESPONSE_TIMEOUT_S)
+
+    # Job completion
+
+    def _handle_job_done(self, job: CoordinatorJob) -> None:
+        """Clear the job's earlier failure and publish its results."""
+        self._store.clear_fault(job.kind, f"broker {job.broker}")
+        self._finish_job(job)
+
+    async def _clear_obsolete_failures(self, broker: int) -> None:
+        """Clear a recovered broker's failures for requests that it no longer receives, which would otherwise
+        remain forever.
+        """
+        leads = broker in await self._partitions_by_leader(self._interest.groups)
+        still_polled = {
+            JobKind.GROUPS: bool(self._visible_groups(broker)),
+            JobKind.ENDS: leads,
+            JobKind.RECORDS: leads,
+            JobKind.READERS: self._consumer_search is not None,
+        }
+        for kind, is_polled in still_polled.items():
+            if not is_polled:
+                self._store.clear_fault(kind, f"broker {broker}")
+
+    def _handle_job_failed(self, job: CoordinatorJob, reason: str) -> None:
+        """Record and publish a job's failure. A failed background poll only skips the broker for this cycle."""
+        fault = ReadFailure(job.kind, f"broker {job.broker}", reason, time.time())
+        if job.kind is JobKind.LIST:
+            self._store.take_availability(Availability(self.snapshot()))
+            self._store.fail_list(job.broker, fault, self._live_broker_ids())
+        elif job.kind is JobKind.ROUND:
+            self.rounds.skip(job.broker)
+            self._priority_schedule.skip(job.broker)
+        else:
+            self._store.put_fault(fault)
+        self._finish_job(job)
+
+    def _finish_job(self, job: CoordinatorJob) -> None:
+        """Wake the scheduler and schedule a publication, with a longer delay after a background poll."""
+        self._wakeup.set()
+        if job.kind is JobKind.ROUND:
+            self._publish_within(BACKGROUND_PUBLISH_DELAY_S)
+        else:
+            self._publish_soon()
+
+    def _publish_soon(self) -> None:
+        """Publish the snapshot now if no responses are pending, and otherwise after a short delay."""
+        if not self._jobs.are_running and not self._pending_ends:
+            self._publish()
+        else:
+            self._publish_within(PUBLISH_DELAY_S)
+
+    def _publish_within(self, seconds: float) -> None:
+        """Schedule a publication in `seconds`, unless an earlier one is already scheduled."""
+        loop = asyncio.get_running_loop()
+        if self._publish_timer is not None:
+            if self._publish_timer.when() <= loop.time() + seconds:
+                return
+            self._publish_timer.cancel()
+        self._publish_timer = loop.call_later(seconds, self._publish)
+
+    def _publish(self) -> None:
+        """Pass the current snapshot to the `on_view` callback, and cancel any scheduled publication."""
+        if self._publish_timer is not None:
+            self._publish_timer.cancel()
+            self._publish_timer = None
+        self._on_view(self.view)
+
+    # Requests
+
+    async def _poll_group_list(self, broker: int) -> None:
+        """List the broker's groups, store them, and give newly appeared groups polling priority."""
+        requested_at = time.monotonic()
+        groups = await list_groups(self._link(broker), broker)
+        if self.view.is_listed:
+            self._priority_groups.update(
+                group.name for group in groups if group.name not in self.view.by_name
+            )
+        self._store.take_availability(Availability(self.snapshot()))
+        await self._store.write(
+            self._store.list_in_steps(broker, groups, self._live_broker_ids(), requested_at)
+        )
+        self._pattern_queue.keep_only(self.view.by_name)
+        if any(fault.where == f"broker {broker}" for fault in self.view.faults):
+            await self._clear_obsolete_failures(broker)
+
+    async def _poll_visible_groups(self, broker: int, groups: list[GroupListing]) -> None:
+        """Read the members and offsets of visible groups, and queue requests for their end offsets."""
+        reports = await self._fetch_reports(broker, groups, with_members=True)
+        # Groups that are already published are updated when their end offsets arrive.
+        is_new = not reports.keys() <= self.view.details.keys()
+        await self._store.write(self._store.groups_in_steps(reports, time.time(), shows=is_new))
+        leaders = await self._partitions_by_leader(reports)
+        if not leaders:
+            await self._store.write(self._store.ends_in_steps(self._store.committed(reports), (), {}, {}))
+        for leader, parts in leaders.items():
+            names, waiting = self._pending_ends.setdefault(leader, (set(), []))
+            names.update(reports)
+            waiting.append(parts)
+
+    async def _fetch_reports(
+        self, broker: int, groups: list[GroupListing], *, with_members: bool
+    ) -> Mapping[str, GroupReport]:
+        """Fetch the groups' reports from their coordinator, and trigger a new listing if any group has moved."""
+        reports = await read_groups(
+            self._link(broker), groups, self.snapshot().topics, with_members=with_members
+        )
+        if any(report.has_moved for report in reports.values()):
+            self._jobs.forget(JobKind.LIST)
+        # A former coordinator knows nothing about the group, so keep the old data until the new one is found.
+        return {
+            name: report
+            for name, report in reports.items()
+            if not report.has_moved or name not in self.view.details
+        }
+
+    async def _partitions_by_leader(self, names: Iterable[str]) -> dict[int, Parts]:
+        """Return the partitions that these groups have committed or are assigned, grouped by leader."""
+        keys = await self._store.write(self._store.keys_in_steps(names))
+        return await group_by_leader_async(self.snapshot().topics, keys)
+
+    async def _poll_background_groups(
+        self, broker: int, groups: list[GroupListing], schedule: GroupPollSchedule
+    ) -> None:
+        """Read the offsets and lag of a batch of off-screen groups, and publish each group's data together.
+
+        Leaders that do not respond are skipped.
+        """
+        is_priority = schedule is self._priority_schedule
+        reports = await self._fetch_reports(broker, groups, with_members=is_priority)
+        await self._store.write(
+            self._store.groups_in_steps(reports, time.time(), shows=False, has_members=is_priority)
+        )
+        spent = 0
+        for names in _batch_by_partition_count(reports):
+            committed, leaders = self._store.committed(names), await self._partitions_by_leader(names)
+            count = sum(len(indexes) for parts in leaders.values() for indexes in parts.values())
+            spent += count
+            schedule.asked += count
+            schedule.spend(spent, self.pace)
+            unchanged = await self._store.write(self._store.unchanged_offsets_in_steps(names))
+            responses = await asyncio.gather(
+                *(self._try_fetch_ranges(leader, parts, unchanged) for leader, parts in leaders.items())
+            )
+            requested = iter_partitions(*leaders.values())
+            await self._store.write(self._store.ends_in_steps(committed, requested, *merge_ranges(responses)))
+            details = [detail for name in names if (detail := self.view.details.get(name)) is not None]
+            to_inspect = (
+                names
+                if is_priority
+                else [candidate.name for candidate in details if needs_record_timestamps(candidate)]
+            )
+            for leader in leaders if to_inspect else ():
+                with suppress(AdapterError):
+                    await self._poll_first_unread(leader, to_inspect)
+            self._pattern_queue.offer(details)
+            self._priority_groups.difference_update(names)
+            self._priority_groups.update(detail.name for detail in details if may_be_stuck(detail))
+
+    async def _try_fetch_ranges(
+        self, leader: int, parts: Parts, unchanged: Mapping[str, CommittedOffsets]
+    ) -> LeaderRanges | None:
+        """Fetch the partitions' offset ranges from their leader, or return None if the request fails."""
+        try:
+            return await fetch_lagging_ranges(self._pool, leader, parts, unchanged.values())
+        except AdapterError:
+            return None
+
+    async def _poll_end_offsets(self, leader: int, names: Collection[str], waiting: list[Parts]) -> None:
+        """Fetch and store the queued end offsets from one leader, then queue fetches of first unread records."""
+        parts = (await group_by_leader_async(self.snapshot().topics, iter_partitions(*waiting))).get(
+            leader, {}
+        )
+        committed, keys = self._store.committed(names), iter_partitions(*waiting)
+        unchanged = await self._store.write(self._store.unchanged_offsets_in_steps(names))
+        try:
+            ranges = await fetch_lagging_ranges(self._pool, leader, parts, unchanged.values())
+        except AdapterError:
+            await self._store.write(self._store.ends_in_steps(committed, keys, {}, {}))
+            raise
+        await self._store.write(self._store.ends_in_steps(committed, keys, *ranges))
+        visible = self._interest.groups & set(names)
+        self._pattern_queue.offer(self.view.details[name] for name in visible & self.view.details.keys())
+        if visible:
+            self._pending_records.setdefault(leader, set()).update(visible)
+
+    async def _poll_first_unread(self, leader: int, names: Collection[str]) -> None:
+        """Fetch and store the groups' first unread records from one leader."""
+        topics = self.snapshot().topics
+        positions = await self._store.write(self._store.offsets_to_fetch_in_steps(names))
+        parts = (await group_by_leader_async(topics, (position[:2] for position in positions))).get(
+            leader, {}
+        )
+        leader_positions = await offsets_in_partitions(parts, positions)
+        if leader_positions:
+            found = await read_first_records(
+                KafkaClient(self._pool, timeout_s=RESPONSE_TIMEOUT_S), topics, leader_positions
+            )
+            await self._store.write(self._store.records_in_steps(names, found))
+
+    async def _search_consumers(self, broker: int, search: TopicConsumerSearch) -> None:
+        """Search the broker's groups for consumers of the topic, publishing progress after each batch."""
+        known = self.snapshot().topics.get(search.topic)
+        indexes = range(0 if known is None else known.partition_count)
+        search.begin(broker)
+        for batch in batches(self._store.coordinated_by(broker), GROUPS_PER_REQUEST):
+            found, reason = await find_topic_consumers(self._link(broker), batch, search.topic, indexes)
+            if search is not self._consumer_search:
+                return
+            search.add(broker, len(batch), found, reason)
+            self._publish_consumers(search)
+        search.end(broker)
+        self._publish_consumers(search)
+
+    def _publish_consumers(self, search: TopicConsumerSearch) -> None:
+        """Store and publish the current result of the search for a topic's consumers."""
+        counts = {broker: len(self._store.coordinated_by(broker)) for broker in self._live_broker_ids()}
+        self._store.take_readers(search.result(counts))
+        self._publish_soon()
+
+
+def _batch_by_partition_count(reports: Mapping[str, GroupReport]) -> Iterator[list[str]]:
+    """Split the groups into batches of names, ending each batch when it reaches the partition limit of one request."""
+    names: list[str] = []
+    count = 0
+    for name, report in reports.items():
+        names.append(name)
+        count += len(report.offsets or ())
+        if count >= MAX_PARTITIONS_PER_REQUEST:
+            yield names
+            names, count = [], 0
+    if names:
+        yield names

@@ -1,0 +1,482 @@
+"""Accumulates responses about consumer groups and builds the `GroupsSnapshot` from them.
+
+This module does no I/O and is used from one thread.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import replace
+from itertools import chain, islice
+from typing import Final, NamedTuple, TypeVar
+
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.gc_tuning import freeze_allocations
+from ktui.adapters.common.steps import (
+    Steps,
+    StepTimer,
+    coalesce_steps,
+    run_steps,
+    run_steps_sync,
+    step_chunks,
+)
+from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
+from ktui.adapters.groups.group_lists import GroupLists
+from ktui.adapters.groups.health import appears_healthy, is_far_behind, stopped_before_monitoring
+from ktui.adapters.groups.history.commit_patterns import GroupCommitPatterns
+from ktui.adapters.groups.lag import LagSeries, Sample
+from ktui.adapters.groups.log_offsets import common_partitions
+from ktui.adapters.groups.membership import assigned_topics, membership_times
+from ktui.adapters.groups.model import (
+    GroupDetail,
+    GroupListing,
+    GroupPartition,
+    LastActive,
+    PartitionOffset,
+    TopicConsumers,
+    append_lag_sample,
+)
+from ktui.adapters.groups.partitions import build_group_partitions
+from ktui.adapters.groups.ranges import OffsetRangeCache, keep_only
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.unread import FirstRecords
+from ktui.aliases import method_aliases
+
+T = TypeVar("T")
+
+MAX_CACHED_PARTITIONS: Final = 100_000
+"""The maximum total number of partitions cached for groups that are not visible.
+
+The least recently updated groups are evicted first.
+"""
+_GC_FREEZE_THRESHOLD: Final = 50_000
+"""The number of new objects from one response above which they are exempt from garbage collection.
+
+A collection that scanned all of a very large group took 0.4 s.
+"""
+_MAX_ORPHAN_RANGES: Final = 1_000
+"""The number of partitions that belong to no group and may stay cached before they are pruned."""
+_MAX_DEFERRED_WRITES: Final = 5
+"""The number of writes after which the snapshot is published even if more writes are waiting."""
+_SUSPEND_THRESHOLD_S: Final = 5.0
+"""The clock jump that indicates a system suspend. Clock corrections are smaller than this."""
+
+
+class _TimedReport(NamedTuple):
+    """A coordinator's report on a group, with the time it was read in seconds since the epoch."""
+
+    told: GroupReport
+    read_at: float
+
+
+@method_aliases(
+    ask_records="offsets_to_fetch",
+    habits_in_steps="commit_patterns_in_steps",
+    places_in_steps="offsets_to_fetch_in_steps",
+    standing_in_steps="unchanged_offsets_in_steps",
+)
+class GroupStore:
+    """A store that merges responses about consumer groups into an immutable snapshot.
+
+    `view` is replaced whenever something changes. Responses can be large, so they are applied incrementally,
+    and `write` serializes them.
+    """
+
+    def __init__(self) -> None:
+        self.view = GroupsSnapshot()
+        self.in_sight: Collection[str] = frozenset()
+        """The visible groups, which are never evicted."""
+        self.last_active: dict[str, LastActive] = {}
+        """Groups that an earlier run saw with members; each entry is used once."""
+        self._lock = asyncio.Lock()
+        self._writers = self._deferred_writes = 0
+        self._dirty: dict[str, bool] = {}
+        """The groups to republish, and whether each has a new lag sample."""
+        self._reports: dict[str, _TimedReport] = {}
+        self._ranges = OffsetRangeCache()
+        self._series: dict[str, dict[TopicPartition, LagSeries]] = {}
+        self._behind_since: dict[str, float] = {}
+        self._stopped: dict[str, LastActive] = {}
+        self._cached_partitions = 0
+        self._lists = GroupLists()
+        self._failures: dict[tuple[str, str], ReadFailure] = {}
+        self._clock_offset_s = _clock_offset_s()
+
+    async def write(self, steps: Steps[T]) -> T:
+        """Run one of the store's incremental methods under the write lock, and return its result.
+
+        The last waiting writer publishes all pending changes.
+        """
+        self._writers += 1
+        try:
+            async with self._lock:
+                with freeze_allocations(least=_GC_FREEZE_THRESHOLD):
+                    result = await run_steps(coalesce_steps(steps))
+                    self._deferred_writes = self._deferred_writes + 1 if self._writers > 1 else 0
+                    if self._deferred_writes % _MAX_DEFERRED_WRITES == 0:
+                        await run_steps(coalesce_steps(self._publish_dirty()))
+                return result
+        finally:
+            self._writers -= 1
+
+    def _write_blocking(self, steps: Steps[None]) -> None:
+        """Run an incremental update and publish its changes without yielding to the event loop."""
+        run_steps_sync(steps)
+        run_steps_sync(self._publish_dirty())
+
+    # Group lists
+
+    def take_list(
+        self,
+        broker: int,
+        groups: tuple[GroupListing, ...],
+        expected: Collection[int],
+        asked_at: float | None = None,
+    ) -> None:
+        """Store the groups that one broker listed.
+
+        `expected` holds the brokers that are up, which have taken over the groups of all others. `asked_at` is
+        the `time.monotonic()` of the request and defaults to now.
+        """
+        self._write_blocking(self.list_in_steps(broker, groups, expected, asked_at))
+
+    def list_in_steps(
+        self,
+        broker: int,
+        groups: tuple[GroupListing, ...],
+        expected: Collection[int],
+        asked_at: float | None = None,
+    ) -> Steps[None]:
+        """Store the groups that one broker listed, incrementally. See `take_list`."""
+        asked_at = time.monotonic() if asked_at is None else asked_at
+        has_changed = yield from self._lists.take(broker, groups, expected, asked_at)
+        self._publish_lists(expected, is_new=has_changed)
+
+    def fail_list(self, broker: int, fault: ReadFailure, expected: Collection[int]) -> None:
+        """Record that a broker failed to list its groups, and keep those groups as they were last seen."""
+        self.put_fault(fault)
+        self._publish_lists(expected, is_new=self._lists.fail(broker, expected))
+
+    def take_availability(self, availability: Availability) -> None:
+        """Record which groups cannot be listed now. Call this before storing a list."""
+        self._lists.is_offline = availability.may_be_offline
+        if (fault := availability.fault(time.time())) is None:
+            self.clear_fault(*OFFLINE_FAILURE_KEY)
+        else:
+            self.put_fault(fault)
+
+    def has_list(self, broker: int) -> bool:
+        """Return whether the broker has listed its groups and responded to the latest request."""
+        return self._lists.has(broker)
+
+    def awaits_list(self, broker: int) -> bool:
+        """Return whether the broker should be listed again because it may now coordinate a missing group."""
+        return self._lists.awaits(broker)
+
+    def coordinated_by(self, broker: int) -> tuple[GroupListing, ...]:
+        """Return the groups that the broker last listed."""
+        return self._lists.groups_of(broker)
+
+    def _publish_lists(self, expected: Collection[int], *, is_new: bool) -> None:
+        """Publish the merged group list if it changed, and drop deleted groups and the failures of departed brokers."""
+        self._clear_departed_broker_failures(expected)
+        if not is_new:
+            return
+        lists = self._lists
+        if lists.is_complete:
+            self._evict_groups([name for name in self._reports if name not in lists.by_name])
+        self._publish(
+            listed=tuple(lists.by_name.values()),
+            by_name=lists.by_name,
+            is_listed=lists.is_complete,
+            stale_coordinators=lists.stale,
+            offline=lists.offline,
+        )
+
+    def _clear_departed_broker_failures(self, expected: Collection[int]) -> None:
+        """Clear the failures of brokers that are no longer up.
+
+        Those brokers are not queried again, so nothing else would clear them.
+        """
+        up = {f"broker {broker}" for broker in expected}
+        for what, where in list(self._failures):
+            if where not in up and (what, where) != OFFLINE_FAILURE_KEY:
+                self.clear_fault(what, where)
+
+    # Group details
+
+    def take_groups(self, told: Mapping[str, GroupReport], read_at: float, *, shows: bool = True) -> None:
+        """Store the members and committed offsets that a coordinator reported.
+
+        If `shows` is false, they are published later, together with the end offsets.
+        """
+        self._write_blocking(self.groups_in_steps(told, read_at, shows=shows, has_members=shows))
+
+    def groups_in_steps(
+        self, told: Mapping[str, GroupReport], read_at: float, *, shows: bool = True, has_members: bool = True
+    ) -> Steps[None]:
+        """Store a coordinator's group reports incrementally. See `take_groups`.
+
+        `has_members` says whether members were requested. A report without them does not replace that of a
+        visible group.
+        """
+        for name, report in told.items():
+            is_gone = self.view.is_listed and name not in self.view.by_name
+            if not is_gone and (has_members or name not in self.in_sight or name not in self._reports):
+                self._reports[name] = _TimedReport(report, read_at)
+        if shows:
+            self._mark_dirty(told)
+        yield
+
+    def offsets_of(self, name: str) -> CommittedOffsets:
+        """Return the group's last known committed offsets, which are empty if none were read."""
+        entry = self._reports.get(name)
+        return {} if entry is None else entry.told.offsets or {}
+
+    def committed(self, names: Iterable[str]) -> Mapping[str, CommittedOffsets]:
+        """Return the last known committed offsets by group, to pass to `take_ends` later."""
+        return {name: self.offsets_of(name) for name in names if name in self._reports}
+
+    def unchanged_offsets_in_steps(self, names: Iterable[str]) -> Steps[Mapping[str, CommittedOffsets]]:
+        """Return each group's committed offsets that have not moved since the last sample.
+
+        Only these offsets can be overtaken by retention.
+        """
+        found: dict[str, CommittedOffsets] = {}
+        pace = StepTimer()
+        for name in names:
+            series, unchanged = self._series.get(name, {}), dict(self.offsets_of(name))
+            for key, committed in self.offsets_of(name).items():
+                if key in series and series[key].committed != committed.offset:
+                    del unchanged[key]
+                if pace.is_over():
+                    yield
+                    pace.restart()
+            found[name] = unchanged
+        return found
+
+    def take_ends(
+        self,
+        committed: Mapping[str, CommittedOffsets],
+        asked: Iterable[TopicPartition],
+        ends: Mapping[TopicPartition, tuple[int, float]],
+        starts: Mapping[TopicPartition, int],
+    ) -> None:
+        """Store start and end offsets, and add a lag sample for each committed partition.
+
+        Each end offset comes with its `time.monotonic()`. A partition that is in `asked` but not in `ends`
+        becomes unknown. `committed` must hold the offsets known when the ends were requested, because newer
+        ones would appear to be beyond the end.
+        """
+        self._write_blocking(self.ends_in_steps(committed, asked, ends, starts))
+
+    def ends_in_steps(
+        self,
+        committed: Mapping[str, CommittedOffsets],
+        asked: Iterable[TopicPartition],
+        ends: Mapping[TopicPartition, tuple[int, float]],
+        starts: Mapping[TopicPartition, int],
+    ) -> Steps[None]:
+        """Store start and end offsets and add lag samples incrementally. See `take_ends`."""
+        self._reset_after_suspend()
+        yield from self._ranges.take(ends, starts, asked)
+        pace = StepTimer()
+        for name, offsets in committed.items():
+            if name not in self._reports:
+                continue  # It was deleted meanwhile.
+            series = self._series.setdefault(name, {})
+            yield from keep_only(series, offsets)
+            for key in common_partitions(offsets, ends):
+                (end, at), start = ends[key], self._ranges.starts.get(key)
+                lag = offsets[key].lag(end, start or 0)
+                series.setdefault(key, LagSeries()).add(Sample(at, offsets[key].offset, end, lag, start))
+                if pace.is_over():
+                    yield
+                    pace.restart()
+        self._mark_dirty(committed, has_lag=True)
+        yield from self._prune_ranges()
+
+    def offsets_to_fetch(self, names: Iterable[str]) -> set[PartitionOffset]:
+        """Return the offsets of the first unread records that must be fetched to compute the groups' time lag."""
+        return run_steps_sync(self.offsets_to_fetch_in_steps(names))
+
+    def offsets_to_fetch_in_steps(self, names: Iterable[str]) -> Steps[set[PartitionOffset]]:
+        """Return the offsets of the first unread records that must be fetched, incrementally."""
+        positions: set[PartitionOffset] = set()
+        pace = StepTimer()
+        for name in names:
+            for key, series in self._series.get(name, {}).items():
+                offset = series.next_fetch_offset(self._ranges.written(key, series.first_unread))
+                if offset is not None:
+                    positions.add(PartitionOffset(*key, offset))
+                if pace.is_over():
+                    yield
+                    pace.restart()
+        return positions
+
+    def take_records(self, names: Iterable[str], found: FirstRecords) -> None:
+        """Store the first unread records that were fetched for these groups."""
+        self._write_blocking(self.records_in_steps(names, found))
+
+    def records_in_steps(self, names: Iterable[str], found: FirstRecords) -> Steps[None]:
+        """Store the first unread records that were fetched for these groups, incrementally."""
+        pace = StepTimer()
+        for name in names:
+            for key, series in self._series.get(name, {}).items():
+                record = found.get(PartitionOffset(*key, series.asked))
+                if record is not None:
+                    series.set_first_record(record)
+                    self._mark_dirty((name,))
+                if pace.is_over():
+                    yield
+                    pace.restart()
+
+    def commit_patterns_in_steps(self, name: str, habits: GroupCommitPatterns) -> Steps[None]:
+        """Store how the group committed before monitoring began, as read from `__consumer_offsets`."""
+        series, clock_offset_s = self._series.get(name, {}), _clock_offset_s()
+        for key in habits.of.keys() & series.keys():
+            offset, moved_at, paused_s = habits.of[key]
+            series[key].set_commit_pattern(offset, moved_at - clock_offset_s, paused_s)
+        if name in self._reports and habits.behind_since is not None:
+            self._behind_since[name] = habits.behind_since
+        detail = self.view.details.get(name)
+        if detail is not None and stopped_before_monitoring(detail) and habits.last_active is not None:
+            self._stopped[name] = habits.last_active
+        self._mark_dirty((name,))
+        yield
+
+    def keys_of(self, name: str) -> set[TopicPartition]:
+        """Return every partition that the group has committed or is assigned."""
+        return run_steps_sync(self.keys_in_steps((name,)))
+
+    def keys_in_steps(self, names: Iterable[str]) -> Steps[set[TopicPartition]]:
+        """Return every partition that these groups have committed or are assigned, incrementally."""
+        keys: set[TopicPartition] = set()
+        for report in [self._reports[name].told for name in names if name in self._reports]:
+            assigned = () if report.seen is None else (key for key, _ in report.seen.assignments())
+            for chunk in step_chunks(chain(report.offsets or (), assigned)):
+                keys.update(chunk)
+                yield
+        return keys
+
+    def _mark_dirty(self, names: Iterable[str], *, has_lag: bool = False) -> None:
+        """Queue the groups for republishing. `has_lag` says that they have a new lag sample."""
+        for name in names:
+            self._dirty[name] = has_lag or self._dirty.get(name, False)
+
+    def _publish_dirty(self) -> Steps[None]:
+        """Rebuild and publish the details of the queued groups, then evict the oldest groups if the cache is
+        too large.
+        """
+        dirty, self._dirty = self._dirty, {}
+        if not dirty:
+            return
+        rebuilt: dict[str, GroupDetail] = {}
+        for name, has_lag in dirty.items():
+            entry = self._reports.get(name)
+            if entry is None:
+                continue  # It was deleted meanwhile.
+            report = entry.told
+            listed, series = self.view.by_name.get(name), self._series.get(name, {})
+            parts = yield from build_group_partitions(report, listed, series, self._ranges)
+            lag = parts.totals.lag if has_lag and parts is not None and not report.is_partial else None
+            rebuilt[name] = self._build_detail(name, entry, parts, lag)
+            yield
+            if appears_healthy(rebuilt[name]) and not is_far_behind(rebuilt[name]):
+                self._behind_since.pop(name, None)
+            if not stopped_before_monitoring(rebuilt[name]):
+                self._stopped.pop(name, None)
+            yield
+        details = dict(self.view.details)
+        for name, detail in rebuilt.items():
+            if name in self._reports:
+                before = details.pop(name, None)
+                details[name] = detail
+                self._cached_partitions += len(detail.parts or ()) - len((before and before.parts) or ())
+        self._publish(details=details)
+        excess = self._cached_partitions - MAX_CACHED_PARTITIONS
+        if excess > 0:
+            protected = {*rebuilt, *self.in_sight}
+            oldest = (name for name, detail in details.items() if detail.parts and name not in protected)
+            self._evict_groups(list(islice(oldest, 1 + len(details) * excess // self._cached_partitions)))
+
+    def _build_detail(
+        self, name: str, entry: _TimedReport, parts: tuple[GroupPartition, ...] | None, new_lag: int | None
+    ) -> GroupDetail:
+        """Build a group's `GroupDetail` from its latest report and its previous detail."""
+        (report, read_at), before = entry, self.view.details.get(name)
+        past = () if before is None else before.past
+        if new_lag is not None:
+            past = append_lag_sample(past, time.time(), new_lag)
+        active = self.last_active.pop(name, None)
+        if active is not None and (before is None or before.manned_at is None):
+            before = GroupDetail(name, manned_at=active.at, assigned_topics=active.topics)
+        stopped_at, topics = self._stopped.get(name, (None, None))
+        return GroupDetail(
+            name, report.seen, parts, report.reason, read_at, past, report.is_partial,
+            *membership_times(report, self.view.by_name.get(name), before, read_at), self._behind_since.get(name),
+            assigned_topics(report, before) or topics, stopped_at,
+        )  # fmt: skip
+
+    def _evict_groups(self, names: Collection[str]) -> None:
+        """Remove all cached data about these groups."""
+        details = dict(self.view.details)
+        for name in names:
+            detail = details.pop(name, None)
+            self._cached_partitions -= len((detail and detail.parts) or ())
+            self._reports.pop(name, None)
+            self._series.pop(name, None)
+            self._behind_since.pop(name, None)
+            self._stopped.pop(name, None)
+        if len(details) < len(self.view.details):
+            self._publish(details=details)
+
+    def _reset_after_suspend(self) -> None:
+        """Discard timed samples if the machine was suspended.
+
+        The monotonic clock stops during a suspend, so earlier samples would appear too recent.
+        """
+        before, self._clock_offset_s = self._clock_offset_s, _clock_offset_s()
+        if abs(self._clock_offset_s - before) > _SUSPEND_THRESHOLD_S:
+            self._series.clear()
+            self._ranges.forget_times()
+
+    def _prune_ranges(self) -> Steps[None]:
+        """Drop the offset ranges of partitions that no group uses any more, once many have accumulated."""
+        if self._ranges.count <= 2 * self._cached_partitions + _MAX_ORPHAN_RANGES:
+            return
+        in_use = yield from self.keys_in_steps(list(self._reports))
+        yield from self._ranges.keep(in_use)
+
+    # Topic consumers and failures
+
+    def take_readers(self, readers: TopicConsumers | None) -> None:
+        """Publish the groups that consume the selected topic, or None to clear them."""
+        self._publish(readers=readers)
+
+    def put_fault(self, fault: ReadFailure) -> None:
+        """Publish a read failure, unless the same failure is already recorded."""
+        known = self._failures.get((fault.what, fault.where))
+        if known is not None and known.reason == fault.reason:
+            return
+        self._failures[fault.what, fault.where] = fault
+        self._publish(faults=tuple(self._failures.values()))
+
+    def clear_fault(self, what: str, where: str) -> None:
+        """Remove the read failure with this `what` and `where`, if there is one."""
+        if self._failures.pop((what, where), None) is not None:
+            self._publish(faults=tuple(self._failures.values()))
+
+    def _publish(self, **changed: object) -> None:
+        """Replace the snapshot with a new revision that has these fields changed."""
+        self.view = replace(self.view, revision=self.view.revision + 1, **changed)  # type: ignore[arg-type]
+
+
+def _clock_offset_s() -> float:
+    """Return the difference between the wall clock and the monotonic clock, in seconds."""
+    return time.time() - time.monotonic()

@@ -1,0 +1,259 @@
+"""Tests a cluster connection step by step, so that `ktui doctor` can show which step fails."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import AsyncIterator, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from time import perf_counter
+from typing import Final
+
+from ktui.adapters.authentication.certificate_validity import CertificateValidity
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.identity import ClusterIdentity
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.reasons import first_request_error
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
+from ktui.adapters.client.requests.cluster_id import read_cluster_id
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription, describe_cluster
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthenticationBackoffError,
+    AuthorizationError,
+    ClusterMismatchError,
+    ConnectError,
+    ConnectStep,
+)
+from ktui.adapters.polling.releases import infer_release
+from ktui.aliases import method_aliases
+from ktui.frozen import frozen
+
+BOOTSTRAP: Final = "bootstrap"
+CONTROLLER: Final = "controller"
+_STEP_ORDER: Final = (
+    ConnectStep.NAME,
+    ConnectStep.CONNECT,
+    ConnectStep.TLS,
+    ConnectStep.PROTOCOL,
+    ConnectStep.SASL,
+)
+"""The connection steps in order. A node reports its API versions before the client authenticates."""
+
+
+@method_aliases(is_well="is_ok")
+@frozen
+class ConnectionCheck:
+    """The result of testing the connection to one address, including the step that failed, if any."""
+
+    what: str
+    """The role of the address: `BOOTSTRAP`, `CONTROLLER`, or a label such as "broker 3"."""
+    address: Address
+    steps: tuple[ConnectStep, ...]
+    """The steps that succeeded, in order."""
+    failed: ConnectStep | None = None
+    reason: str | None = None
+    seconds: float = 0.0
+    release: str | None = None
+    """The Kafka release or range of releases, inferred from the supported API versions."""
+    mode: Mode = Mode.UNKNOWN
+    certificate: CertificateValidity | None = None
+    """The validity period of the certificate at this address."""
+    cluster_id: str | None = None
+    mismatch: ClusterMismatchError | None = None
+    """Set if all steps succeeded, but the address leads to another cluster."""
+
+    @property
+    def is_ok(self) -> bool:
+        """Return whether every step succeeded and the address leads to the expected cluster."""
+        return self.failed is None and self.mismatch is None
+
+    @property
+    def is_advertised(self) -> bool:
+        """Return whether the address was advertised by the cluster, as opposed to given by the user."""
+        return self.what not in (BOOTSTRAP, CONTROLLER)
+
+
+@method_aliases(is_well="is_ok")
+@frozen
+class ClusterPermissionsCheck:
+    """The result of describing the cluster, including the operations that the principal may perform on it.
+
+    `operations` is None if the brokers do not report them.
+    """
+
+    cluster_id: str | None
+    brokers: int
+    operations: frozenset[AclOperation] | None
+    reason: str | None = None
+    """The reason why the permissions are unknown."""
+
+    @property
+    def is_ok(self) -> bool:
+        """Return whether the cluster could be described."""
+        return self.reason is None
+
+
+@method_aliases(is_well="is_ok")
+@frozen
+class ClientCertificateCheck:
+    """The validity period of the client certificate."""
+
+    lifetime: CertificateValidity
+
+    @property
+    def is_ok(self) -> bool:
+        """Return whether the client certificate is currently valid."""
+        return self.lifetime.is_good(time.time())
+
+
+DiagnosticResult = ConnectionCheck | ClusterPermissionsCheck | ClientCertificateCheck
+
+
+async def diagnose_cluster(
+    target: ConnectionConfig, cluster_id: str | None = None
+) -> AsyncIterator[DiagnosticResult]:
+    """Yield checks of the client certificate, bootstrap addresses, cluster permissions and advertised brokers.
+
+    All addresses must lead to the same cluster: the configured one, else `cluster_id` (from ZooKeeper), else
+    that of the first bootstrap address that reports an ID. Raises ConfigError if the settings are invalid.
+    """
+    security = target.security_for_brokers()
+    opener = ConnectionOpener(security)
+    identity = ClusterIdentity(read_cluster_id, target.expect_cluster_id)
+    pool = BrokerPool(target.bootstrap_servers, security, connector=opener, identity=identity)
+    try:
+        if pool.own_certificate is not None:
+            yield ClientCertificateCheck(pool.own_certificate)
+        checks = await _check_addresses(BOOTSTRAP, target.bootstrap_servers, opener, target.timeout_s)
+        for reported in filter(None, (cluster_id, *(check.cluster_id for check in checks))):
+            identity.pin(reported)
+        checks = [_with_mismatch(check, identity) for check in checks]
+        for check in checks:
+            yield check
+        if not any(check.is_ok for check in checks):
+            return
+        description = await _describe_or_error(pool, target.timeout_s)
+        if isinstance(description, AdapterError):
+            yield ClusterPermissionsCheck(None, 0, None, _failure_reason(description))
+            return
+        yield ClusterPermissionsCheck(
+            description.cluster_id, len(description.brokers), description.operations
+        )
+        advertised: Mapping[str, Address] = {
+            f"broker {broker.id}": Address(broker.host, broker.port)
+            for broker in sorted(description.brokers, key=lambda broker: broker.id)
+        }
+        for check in await asyncio.gather(
+            *(
+                check_connection(what, address, security, timeout_s=target.timeout_s, opener=opener)
+                for what, address in advertised.items()
+            )
+        ):
+            yield _with_mismatch(check, identity)
+        for check in await _foreign_controllers(target, pool, identity):
+            yield check
+    finally:
+        await pool.close()
+
+
+def _with_mismatch(check: ConnectionCheck, identity: ClusterIdentity) -> ConnectionCheck:
+    """Return the check with `mismatch` set if its address leads to another cluster."""
+    mismatch = identity.mismatch(check.address, check.cluster_id)
+    return check if mismatch is None else replace(check, mismatch=mismatch)
+
+
+async def _foreign_controllers(
+    target: ConnectionConfig, pool: BrokerPool, identity: ClusterIdentity
+) -> list[ConnectionCheck]:
+    """Return the checks of the configured controllers that belong to another cluster."""
+    if not target.bootstrap_controllers:
+        return []
+    opener = pool.opener_for(target.security_for_controllers() or pool.security)
+    checks = await _check_addresses(CONTROLLER, target.bootstrap_controllers, opener, target.timeout_s)
+    return [
+        check for check in (_with_mismatch(check, identity) for check in checks) if check.mismatch is not None
+    ]
+
+
+async def check_connection(
+    what: str,
+    address: Address,
+    security: Security,
+    *,
+    timeout_s: float,
+    opener: ConnectionOpener | None = None,
+) -> ConnectionCheck:
+    """Test one address on a temporary connection, and return which steps succeeded.
+
+    Pass a shared `opener` so that rejected credentials are not retried.
+    """
+    pool = BrokerPool((address,), security, connector=opener)
+    client, started_at = KafkaClient(pool, timeout_s=timeout_s), perf_counter()
+    try:
+        versions = await client.on_broker(ApiKey.API_VERSIONS, address, api_versions)
+        cluster_id = await client.on_broker(ApiKey.METADATA, address, read_cluster_id)
+    except AdapterError as error:
+        failure = error if isinstance(error, ConnectError) else first_request_error(str(address), str(error))
+        before = _STEP_ORDER.index(failure.step) if failure.step in _STEP_ORDER else len(_STEP_ORDER)
+        completed = tuple(step for step in _STEP_ORDER[:before] if _is_step_applicable(step, security))
+        reason = failure.reason
+        if isinstance(failure, AuthenticationBackoffError) and failure.address != str(address):
+            reason += f" (reported by {failure.address}; not retried here, to avoid locking the account)"
+        return ConnectionCheck(what, address, completed, failure.step, reason, perf_counter() - started_at)
+    finally:
+        await pool.close()
+    steps = tuple(step for step in _STEP_ORDER if _is_step_applicable(step, security))
+    return ConnectionCheck(
+        what,
+        address,
+        steps,
+        seconds=perf_counter() - started_at,
+        release=infer_release(versions.ranges),
+        mode=detect_mode(versions),
+        certificate=pool.certificates().get(address),
+        cluster_id=cluster_id,
+    )
+
+
+def _is_step_applicable(step: ConnectStep, security: Security) -> bool:
+    """Return whether a connection step occurs with these security settings."""
+    if step is ConnectStep.NAME:
+        return security.via is None  # otherwise the tunnel resolves the name
+    if step is ConnectStep.TLS:
+        return security.protocol.has_tls
+    return step is not ConnectStep.SASL or security.protocol.has_sasl
+
+
+async def _check_addresses(
+    role: str, addresses: Sequence[Address], opener: ConnectionOpener, timeout_s: float
+) -> list[ConnectionCheck]:
+    """Test the connections to all addresses concurrently."""
+    return await asyncio.gather(
+        *(
+            check_connection(role, address, opener.security, timeout_s=timeout_s, opener=opener)
+            for address in addresses
+        )
+    )
+
+
+async def _describe_or_error(pool: BrokerPool, timeout_s: float) -> ClusterDescription | AdapterError:
+    """Return the cluster description with its authorized operations, or the error if the request fails."""
+    describe = partial(describe_cluster, include_operations=True)
+    try:
+        return await KafkaClient(pool, timeout_s=timeout_s).on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)
+    except AdapterError as error:
+        return error
+
+
+def _failure_reason(error: AdapterError) -> str:
+    """Return the error's message, prefixed with "permission:" for an authorization error."""
+    return f"permission: {error}" if isinstance(error, AuthorizationError) else str(error)

@@ -1,0 +1,325 @@
+"""Reads a complete cluster snapshot for one-shot commands, using the same sources as the console."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Final
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, BrokerState, ClusterSnapshot, Mode, ReadFailure
+from ktui.adapters.cluster.problems.brokers import check_cluster_mismatch
+from ktui.adapters.cluster.served_topics import ServedTopics
+from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError, WrongClusterError
+from ktui.adapters.live.connect import LiveCluster, make_cluster, require_one_cluster
+from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
+from ktui.adapters.polling.head_start import HeadStart
+from ktui.aliases import method_aliases
+
+if TYPE_CHECKING:
+    from ktui.adapters.changes.executor import ChangeExecutor
+    from ktui.adapters.timeline.timeline import Timeline
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
+
+GRACE_S: Final = 0.5
+"""The extra time that lets a request hit its own timeout first, so that its error names the address and step."""
+CHECK_INTERVAL_S: Final = 0.05
+TOPICS: Final = "topics"
+"""The `what` of the failure reported when the topics could not be read."""
+
+
+@method_aliases(as_reached="with_reachability", reached="wait_until_reachable", silence="connection_error")
+class OpenCluster:
+    """A cluster opened for a command. Its sources run until it is closed."""
+
+    def __init__(
+        self,
+        cluster: LiveCluster[Any],
+        changed: asyncio.Event,
+        *,
+        with_connectors: bool = False,
+        for_change: bool = False,
+    ) -> None:
+        """Start the cluster's sources. `changed` must be set whenever there is a new cluster state."""
+        self._for_change = for_change
+        self._cluster = cluster
+        self._publisher: SnapshotPublisher = cluster.pictures
+        self._changed = changed
+        self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
+
+    @property
+    def target(self) -> ConnectionConfig:
+        return self._cluster.target
+
+    @property
+    def pool(self) -> BrokerPool:
+        return self._cluster.pool
+
+    @property
+    def zookeeper(self) -> ZooKeeperSource | None:
+        return self._cluster.zookeeper
+
+    @property
+    def operator(self) -> ChangeExecutor:
+        return self._cluster.operator
+
+    async def snapshot(self) -> ClusterSnapshot:
+        """Return the latest snapshot, once every poller has succeeded or failed.
+
+        After a timeout, the snapshot is partial and its faults name the missing parts. Raises ConnectError if
+        neither a broker nor ZooKeeper is reachable, WrongClusterError if an address leads to another cluster, and
+        NoResponseError if not even the brokers are known by the timeout.
+        """
+        has_timed_out = False
+        first_round = asyncio.create_task(self._cluster.poll.first_round())
+        try:
+            async with asyncio.timeout(self.target.timeout_s + GRACE_S):
+                while not ((first_round.done() or self._has_only_zookeeper()) and self._is_complete()):
+                    self._raise_if_failed()
+                    await self._wait_for_change(first_round)
+        except TimeoutError:
+            self._publisher.flush()  # a hanging request holds back the events of the others
+            self._raise_if_failed()
+            if not self._publisher.snapshot().brokers_loaded:
+                error = NoResponseError(f"no complete response within {self.target.timeout_s:g} s")
+                raise self._cluster.poll.last_error() or error from None
+            has_timed_out = True
+        finally:
+            first_round.cancel()
+        self._publisher.flush()
+        self._raise_if_wrong_cluster()
+        snapshot = self._publisher.snapshot()
+        lacks_settings = self._cluster.poll.settings.has_failed and snapshot.topics.health.unjudged > 0
+        return self._mark_partial(snapshot) if has_timed_out or lacks_settings else snapshot
+
+    async def with_reachability(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Return the snapshot corrected by direct connection attempts to the brokers.
+
+        A fault is added if no advertised address is reachable. Brokers that refuse connections are marked as
+        missing, because the cluster takes seconds to notice that.
+        """
+        if (fault := await self._listener_fault()) is not None:
+            return (
+                snapshot if snapshot.listener_fault else replace(snapshot, faults=(fault, *snapshot.faults))
+            )
+        refusing = await self._cluster.poll.kind.find_refusing_brokers()
+        if not refusing:
+            return snapshot
+        brokers = (
+            replace(broker, state=BrokerState.MISSING) if broker.id in refusing else broker
+            for broker in snapshot.brokers
+        )
+        topics = ServedTopics().follow(snapshot.topics, refusing)
+        return replace(snapshot, brokers=tuple(brokers), topics=topics)
+
+    async def with_internal_topics(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Add a fault for each internal topic that is missing and cannot be created."""
+        await self._cluster.poll.internal_topics.check()
+        others = (fault for fault in snapshot.faults if fault.what != INTERNAL_TOPIC)
+        found = (fault for fault in self.newest().faults if fault.what == INTERNAL_TOPIC)
+        return replace(snapshot, faults=(*others, *found))
+
+    async def _listener_fault(self) -> ReadFailure | None:
+        """Wait for the check of the advertised addresses, and return its failure, or None if there is none.
+
+        Other commands can work without those addresses and do not wait.
+        """
+        if self._cluster.poll.state.is_oriented.is_set():
+            await self._cluster.poll.advertised.first_round.wait()
+        fault = self.newest().listener_fault
+        self._raise_if_wrong_cluster()
+        return fault
+
+    def _mark_partial(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Return the snapshot marked as partial, with a fault for each part that was not read in time."""
+        pending = dict(self._cluster.poll.pending_reads())
+        zookeeper = self._cluster.zookeeper
+        if zookeeper is not None and zookeeper.last_error() is None and not zookeeper.has_read_members:
+            pending["ZooKeeper", "cluster"] = ""
+        if self._cluster.poll.state.log.is_pending:
+            pending["metadata log", "controllers"] = ""
+        reported = {(fault.what, fault.where) for fault in snapshot.faults}
+        timeout_message = f"timed out after {self.target.timeout_s:g} s"
+        timeouts = [
+            ReadFailure(*key, f"{timeout_message}{remaining}; increase --timeout", time.time())
+            for key, remaining in pending.items()
+            if key not in reported
+        ]
+        return replace(snapshot, faults=(*snapshot.faults, *timeouts), is_partial=True)
+
+    @property
+    def connection_error(self) -> AdapterError | None:
+        """Return the error if no source is responding, in which case the latest snapshot is stale. Otherwise
+        return None.
+        """
+        has_zookeeper = self._cluster.zookeeper is not None and self._cluster.last_error() is None
+        return None if has_zookeeper else self._cluster.poll.last_error()
+
+    @property
+    def timeline(self) -> Timeline:
+        """Return the timeline of changes since the cluster was opened."""
+        timeline = self._publisher.timeline
+        assert timeline is not None, "the cluster was opened without a timeline"
+        return timeline
+
+    async def wait_until_reachable(self) -> None:
+        """Wait until a broker of the expected cluster has responded, but not for the topics.
+
+        Raises the same errors as `snapshot`.
+        """
+        if self._cluster.zookeeper is not None or self.target.bootstrap_controllers:
+            await self.snapshot()  # These must also be verified to belong to this cluster.
+        else:
+            await self.connected(with_names=False)
+
+    async def connected(self, *, with_names: bool = True) -> ClusterSnapshot:
+        """Wait for the first snapshot with brokers and topics, and return it. After a timeout it may lack the topics.
+
+        Without `with_names`, only the brokers are awaited. Raises the same errors as `snapshot`.
+        """
+        try:
+            async with asyncio.timeout(self.target.timeout_s + GRACE_S):
+                while not self._has_basic_metadata(with_names=with_names):
+                    self._raise_if_failed()
+                    await asyncio.sleep(CHECK_INTERVAL_S)
+        except TimeoutError:
+            self._raise_if_failed()
+            if not self._publisher.snapshot().brokers_loaded:
+                error = NoResponseError(f"no response within {self.target.timeout_s:g} s")
+                raise self._cluster.poll.last_error() or error from None
+        return self._publisher.snapshot()
+
+    def newest(self) -> ClusterSnapshot:
+        """Return the current snapshot without waiting, whether or not it is complete."""
+        self._publisher.flush()
+        return self._publisher.snapshot()
+
+    async def close(self) -> None:
+        """Stop the sources and close every connection."""
+        self._running.cancel()
+        await asyncio.wait([self._running], timeout=0.5)
+        await self._cluster.close()
+
+    def _has_basic_metadata(self, *, with_names: bool) -> bool:
+        """Return whether the brokers are loaded, and also the topics if `with_names` is set."""
+        self._publisher.flush()
+        snapshot = self._publisher.snapshot()
+        return snapshot.brokers_loaded and (snapshot.is_loaded or not with_names)
+
+    def _is_complete(self) -> bool:
+        """Return whether the brokers, topics and mode are known, and every working source has reported."""
+        self._publisher.flush()
+        snapshot = self._publisher.snapshot()
+        is_mode_known = snapshot.mode is not Mode.UNKNOWN or self._cluster.poll.state.is_kind_told
+        is_loaded = snapshot.is_loaded and snapshot.brokers_loaded and is_mode_known
+        zookeeper = self._cluster.zookeeper
+        if self._cluster.poll.state.log.is_pending:
+            return False
+        if zookeeper is None or zookeeper.last_error() is not None:
+            return is_loaded
+        return is_loaded and zookeeper.has_read_members and "zookeeper" in snapshot.sources
+
+    def _has_only_zookeeper(self) -> bool:
+        """Return whether ZooKeeper is reachable while the brokers are not."""
+        zookeeper = self._cluster.zookeeper
+        return (
+            zookeeper is not None
+            and zookeeper.last_error() is None
+            and isinstance(self._cluster.poll.last_error(), ConnectError)
+        )
+
+    def _raise_if_wrong_cluster(self) -> None:
+        """Raise WrongClusterError if a source or, unless opened for a change, any address belongs to another
+        cluster.
+        """
+        require_one_cluster(self._cluster.poll, self._cluster.zookeeper)
+        if not self._for_change:
+            for problem in check_cluster_mismatch(self._publisher.snapshot()):
+                raise WrongClusterError(problem.reason)
+
+    def _raise_if_failed(self) -> None:
+        """Raise an error if this is the wrong cluster, or if no source responds and no brokers are known."""
+        self._raise_if_wrong_cluster()
+        if (error := self.connection_error) is not None and not self._publisher.snapshot().brokers_loaded:
+            raise error
+
+    async def _wait_for_change(self, first_round: asyncio.Task[None]) -> None:
+        """Wait up to 50 ms for a new snapshot or for the first poll cycle to finish."""
+        self._changed.clear()
+        pending: list[asyncio.Task[Any]] = [asyncio.create_task(self._changed.wait())]
+        if not first_round.done():
+            pending.append(first_round)
+        await asyncio.wait(pending, timeout=0.05, return_when=asyncio.FIRST_COMPLETED)
+        pending[0].cancel()
+
+
+def require_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    """Return the snapshot, or raise NoResponseError if its topics were not read.
+
+    This keeps the caller from concluding that there are no topics.
+    """
+    if snapshot.is_loaded:
+        return snapshot
+    reasons = [f": {fault.reason}" for fault in snapshot.faults if fault.what == TOPICS]
+    raise NoResponseError("the topics could not be read" + "".join(reasons[:1]))
+
+
+def _create_state_publisher(changed: asyncio.Event) -> SnapshotPublisher:
+    """Create a state publisher that sets `changed` for each new cluster state."""
+    from ktui.adapters.live.state_publisher import StatePublisher
+
+    return StatePublisher(lambda picture: changed.set())
+
+
+@asynccontextmanager
+async def open_cluster(
+    target: ConnectionConfig,
+    *,
+    with_log_dirs: bool = False,
+    with_settings: bool = False,
+    with_connectors: bool = False,
+    counts_hidden: bool = False,
+    at_any_size: bool = False,
+    ahead: HeadStart | None = None,
+    for_change: bool = False,
+    follows_replacement: bool = False,
+    with_timeline: bool = True,
+) -> AsyncIterator[OpenCluster]:
+    """Open a cluster for a command, and always close it on exit.
+
+    Without `with_settings`, configs are read only for topics with problems.
+
+    `counts_hidden` also counts the topics that the principal may not describe, where possible. In a large
+    cluster this needs `at_any_size`, because every broker must list all its replicas.
+
+    `for_change` leaves an address that leads to another cluster to the change executor, which audits its
+    refusal.
+
+    `with_timeline` tracks changes while the cluster is open, including unclean leader elections. A command that
+    reads a single snapshot starts faster without it.
+    """
+    changed = asyncio.Event()
+    publisher = _create_state_publisher(changed) if with_timeline else SnapshotPublisher(changed.set)
+    live_cluster = make_cluster(
+        target,
+        publisher,
+        with_log_dirs=with_log_dirs,
+        with_rates=False,
+        with_settings=with_settings,
+        counts_hidden=counts_hidden,
+        ahead=ahead,
+        follows_replacement=follows_replacement,
+    )
+    live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
+    live_cluster.poll.internal_topics.is_on_demand = True
+    # Send the next request first, so that the broker works on it while earlier responses are reduced.
+    publisher.is_held = lambda: live_cluster.poll.settings.has_unrequested_topics
+    cluster = OpenCluster(live_cluster, changed, with_connectors=with_connectors, for_change=for_change)
+    try:
+        yield cluster
+    finally:
+        await cluster.close()

@@ -1,0 +1,277 @@
+"""Provides the polling source, which runs all pollers of one cluster concurrently."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Collection, Mapping
+from functools import cached_property
+from typing import TYPE_CHECKING, Final
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling.advertised import AdvertisedPoller
+from ktui.adapters.polling.brokers import BrokersPoller
+from ktui.adapters.polling.certificates import CertificatesPoller
+from ktui.adapters.polling.controller import ControllerPoller
+from ktui.adapters.polling.defaults import DefaultsPoller
+from ktui.adapters.polling.disks import DisksPoller
+from ktui.adapters.polling.each_controller import EachControllerPoller
+from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
+from ktui.adapters.polling.head_start import HeadStart
+from ktui.adapters.polling.internal_topics import InternalTopicsPoller
+from ktui.adapters.polling.log_coverage import LogCoverage
+from ktui.adapters.polling.mismatches import MismatchPoller
+from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, ReassignmentsPoller
+from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.polling.settings import SettingsPoller
+from ktui.adapters.polling.throttles import ThrottlesPoller
+from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
+from ktui.aliases import method_aliases
+
+if TYPE_CHECKING:
+    from ktui.adapters.rates.sampling.poller import RatesPoller
+    from ktui.adapters.rates.snapshot import RatesSnapshot
+
+FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
+"""A function that finds bootstrap addresses when none were given."""
+BROKER_STARTUP_GRACE_S: Final = 3.0
+"""The delay before a new broker is polled again, because it is reported as up just before it accepts connections."""
+MIN_PACE: Final = 0.25
+MAX_PACE: Final = 60.0
+
+
+@method_aliases(awaited="pending_reads", look_at="set_visible_topics", tell_all="report_all")
+class PollSource:
+    """A metadata source that polls brokers and controllers.
+
+    `run` ends only when it is cancelled. An unreachable cluster is reported as a read failure.
+    """
+
+    name = SourceName.POLL
+
+    def __init__(
+        self,
+        target: ConnectionConfig,
+        pool: BrokerPool,
+        controllers: BrokerPool,
+        snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
+        *,
+        on_rates: Callable[[RatesSnapshot], None] = lambda view: None,
+        find_brokers: FindBrokers | None = None,
+        with_log_dirs: bool = True,
+        with_rates: bool = True,
+        with_settings: bool = True,
+        counts_hidden: bool = False,
+        ahead: HeadStart | None = None,
+    ) -> None:
+        """Without `with_settings`, read only the configs needed for severity. `TopicsPoller` takes `counts_hidden`."""
+        self._find_brokers = find_brokers
+        self._find_error: AdapterError | None = None
+        log = LogCoverage(is_wanted=target.live_log, on_change=self._on_log_change)
+        self.state = PollState(target, pool, controllers, sink=lambda events: None, log=log)
+        self.settings = SettingsPoller(self.state, is_thorough=with_settings)
+        self._under_replicated: frozenset[str] = frozenset()
+        self.topics = TopicsPoller(
+            self.state,
+            self.on_names,
+            ahead.topics if ahead else None,
+            names_come_first=not with_settings,
+            counts_hidden=counts_hidden,
+        )
+        self.each_controller = EachControllerPoller(self.state)
+        self.controller = ControllerPoller(self.state, self.each_controller.learn)
+        self.kind = ModePoller(self.state, self.settings.on_releases)
+        self.brokers = BrokersPoller(self.state, self._on_brokers)
+        self.advertised = AdvertisedPoller(self.state, self.kind, self.last_error)
+        self.mismatches = MismatchPoller(self.state)
+        self.moving = ReassignmentsPoller(self.state, snapshot)
+        self._snapshot, self._on_rates = snapshot, on_rates
+        self.log_dirs = LogDirsPoller(self.state, self.rates.record_log_sizes if with_rates else None)
+        self.visible = VisibleTopicsPoller(self.state, self.topics)
+        self._pollers: list[Poller] = [
+            self.brokers, self.kind, self.controller, self.each_controller, self.topics, self.visible, self.settings,
+            self.moving, self.advertised, self.mismatches,
+        ]  # fmt: skip
+        if with_settings:
+            self._pollers.append(EligibleLeadersPoller(self.state, snapshot))
+        self._add_slow_pollers(with_log_dirs=with_log_dirs, counts_hidden=counts_hidden)
+        if with_rates:
+            self._add_rate_pollers()
+
+    def _add_slow_pollers(self, *, with_log_dirs: bool, counts_hidden: bool) -> None:
+        """Create the pollers for slowly changing data, such as certificates and disks, and enable those that
+        are needed.
+        """
+        self.certificates = CertificatesPoller(self.state)
+        pool, controllers = self.state.pool, self.state.controllers
+        if any(broker_pool.security.protocol.has_tls for broker_pool in (pool, controllers)):
+            self._pollers.append(self.certificates)
+        self.throttles = ThrottlesPoller(self.state, (self.moving, self.topics), self._topic_names)
+        self.disks = DisksPoller(self.state)
+        self.internal_topics = InternalTopicsPoller(self.state, self._snapshot)
+        self._pollers.append(self.internal_topics)
+        if with_log_dirs or counts_hidden:
+            self._pollers += [self.throttles, self.log_dirs if with_log_dirs else self.disks]
+        self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
+
+    def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
+        """Pass changed topic names to the settings poller, and poll the brokers at once if more topics are
+        under-replicated.
+
+        Newly under-replicated topics usually mean that a broker is down.
+        """
+        before, self._under_replicated = self._under_replicated, frozenset(short)
+        if self._under_replicated - before:
+            self.brokers.hurry()
+        self.settings.on_names(fresh, removed, short)
+
+    def _topic_names(self) -> Collection[str]:
+        """Return the polled topic names, or those in the snapshot if a better source supplies the topics."""
+        return self.topics.names or [topic.name for topic in self._snapshot().topics]
+
+    @cached_property
+    def rates(self) -> RatesPoller:
+        """Return the rates poller. It is created on first use, so that commands without rates avoid its imports."""
+        from ktui.adapters.rates.sampling.poller import RatesPoller
+
+        return RatesPoller(
+            self.state,
+            self._snapshot,
+            on_view=self._on_rates,
+            on_stale_leaders=self.topics.hurry,
+            look_at_sizes=lambda: self.log_dirs.hurry(),
+        )
+
+    def _add_rate_pollers(self) -> None:
+        """Enable the pollers for throughput, idle topics and, if configured, broker metrics."""
+        from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
+
+        self._pollers += [self.rates, IdleTopicsPoller(self.rates)]
+        if self.state.target.metrics_urls:
+            from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
+
+            self._pollers.append(MetricsPoller(self.state, self.rates.store.exact))
+
+    async def run(self, sink: EventSink) -> None:
+        """Find the bootstrap addresses if necessary, then run every poller until cancelled."""
+        self.state.sink = sink
+        if self.state.target.bootstrap_controllers:
+            self.state.mode = Mode.KRAFT
+        if self._find_brokers is not None:
+            self.state.pool.set_bootstrap(await self._find_bootstrap_addresses(self._find_brokers))
+        async with asyncio.TaskGroup() as group:
+            for poller in self._pollers:
+                group.create_task(poller.run(), name=f"ask for {poller.what}")
+
+    async def first_round(self) -> None:
+        """Wait until every poller has succeeded or failed once, and every topic's settings have been requested."""
+        first = [self.brokers, self.kind, self.topics, self.controller, self.mismatches]
+        await asyncio.gather(*(poller.first_round.wait() for poller in first))
+        await asyncio.gather(
+            self.settings.all_asked.wait(), self.moving.first_round.wait(), self.controller.is_decided.wait()
+        )
+        if self.each_controller.is_troubled:
+            await self.each_controller.first_round.wait()
+        if self.certificates in self._pollers:
+            await self.certificates.poll()
+        if self.throttles in self._pollers:
+            await self.throttles.first_round.wait()
+        for poller in (self.log_dirs, self.disks):
+            if poller in self._pollers:
+                await poller.first_round.wait()
+        if self.log_dirs in self._pollers and not self.topics.is_covered:
+            await self.topics.hidden.recheck(self.topics.names, self.topics.bytes)
+        self.mismatches.report()
+
+    def pending_reads(self) -> Mapping[tuple[str, str], str]:
+        """Return the reads that the first poll cycle has not finished.
+
+        Each key is the `what` and `where` of a read failure, and each value is text that says how much is left.
+        """
+        pending: dict[tuple[str, str], str] = {}
+        for poller in (self.brokers, self.kind, self.topics, self.moving, self.log_dirs):
+            if poller in self._pollers and not poller.first_round.is_set():
+                pending[poller.what, poller.where] = ""
+        if not self.controller.is_decided.is_set():
+            pending[self.controller.what, self.controller.where] = ""
+        if self.topics.first_round.is_set() and not self.settings.all_asked.is_set():
+            pending[self.settings.what, "topics"] = f" with {self.settings.left:,} topics left"
+        return pending
+
+    async def _find_bootstrap_addresses(self, find: FindBrokers) -> tuple[Address, ...]:
+        """Look up the bootstrap addresses, and remember any error for `last_error`."""
+        try:
+            addresses = await find()
+        except AdapterError as error:
+            self._find_error = error
+            raise
+        self._find_error = None
+        return addresses
+
+    def set_visible_topics(self, topics: Collection[str]) -> None:
+        """Set the topics that are on screen, and poll them immediately."""
+        self.state.watched = frozenset(topics)
+        self.visible.hurry()
+
+    def refresh(self) -> None:
+        """Run every poller immediately."""
+        self.settings.refresh_all()
+        for poller in self._pollers:
+            poller.hurry()
+
+    def report_all(self) -> None:
+        """Discard the cached responses and poll again, so that the full state is reported."""
+        self.topics.forget()
+        self.visible.forget()
+        self.controller.forget()
+        self.refresh()
+
+    def set_pace(self, pace: float) -> None:
+        """Multiply every polling period by `pace`."""
+        self.state.pace = min(max(pace, MIN_PACE), MAX_PACE)
+        self.refresh()
+
+    def heard_at(self) -> float | None:
+        """Return the `time.monotonic()` of the last response, or None if there has been none."""
+        return self.state.heard_at
+
+    def last_error(self) -> AdapterError | None:
+        """Return the error that makes the cluster unreachable, or None if it is reachable."""
+        return self._find_error or self.brokers.last_error
+
+    def period_s(self) -> float:
+        """Return the interval between broker polls, in seconds."""
+        return self.brokers.period_s() * self.state.pace
+
+    def _on_log_change(self) -> None:
+        """Poll topics, settings and reassignments at once when the metadata log starts or stops covering them."""
+        if self.state.log.covers:
+            self.topics.forget()
+        for poller in (self.topics, self.settings, self.visible, self.moving):
+            poller.hurry()
+
+    def _on_brokers(self, were_known: bool) -> None:
+        """Poll everything that may have changed along with the set of brokers.
+
+        Topics are not polled again for the first list of brokers, because they are requested from the start.
+        """
+        for poller in (self.controller, self.kind, self.log_dirs):
+            poller.hurry()
+        if were_known:
+            self.topics.hurry()
+        asyncio.get_running_loop().call_later(BROKER_STARTUP_GRACE_S, self._retry_failed_pollers)
+
+    def _retry_failed_pollers(self) -> None:
+        """Poll versions and log directories again if they failed.
+
+        Otherwise a restarted broker that was queried too early would count as unresponsive until the next
+        cycle.
+        """
+        for poller in (self.kind, self.log_dirs):
+            if self.state.fault_locations(poller.what):
+                poller.hurry()

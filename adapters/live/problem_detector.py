@@ -1,0 +1,158 @@
+"""Runs the problem checks for the cluster, groups and connectors, and merges the results into one list."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from math import inf
+from operator import is_
+from typing import Final
+
+from ktui.adapters.cluster.model import (
+    MIN_ISR,
+    NO_ZOOKEEPER,
+    VERSIONS,
+    BrokerState,
+    ClusterSnapshot,
+    is_same_except_quorum,
+)
+from ktui.adapters.cluster.problems.brokers import (
+    check_cluster_mismatch,
+    check_cluster_unreachable,
+    check_down_brokers,
+)
+from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.adapters.cluster.problems.internal_topics import check_internal_topics
+from ktui.adapters.cluster.problems.notes import (
+    check_blocked_deletions,
+    check_mixed_versions,
+    check_preferred_leaders,
+    check_single_replica_topics,
+)
+from ktui.adapters.cluster.problems.partitions import check_unhealthy_partitions
+from ktui.adapters.cluster.problems.reassignments import check_stalled_reassignments
+from ktui.adapters.cluster.problems.storage import check_log_directories
+from ktui.adapters.cluster.problems.unclean import UncleanProblems
+from ktui.adapters.cluster.problems.warnings import check_certificate_expiry, check_leftover_throttles
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.adapters.connectors import problems as connector_problems
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
+from ktui.adapters.groups.problems import GroupProblems
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
+from ktui.aliases import method_aliases
+
+TIME_DEPENDENT_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
+    check_controllers,
+    check_certificate_expiry,
+)
+"""The checks that depend on the time, or on the controllers' positions in the constantly growing metadata log."""
+CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
+    check_cluster_unreachable,
+    check_cluster_mismatch,
+    check_down_brokers,
+    check_log_directories,
+    check_internal_topics,
+    check_leftover_throttles,
+    check_mixed_versions,
+    check_preferred_leaders,
+)
+MAX_NAMED_BROKERS: Final = 3
+"""The maximum number of unresponsive brokers to name. Above this, only their count is given."""
+TOPIC_CHECKS: Final[tuple[Callable[[ClusterSnapshot, ProblemLimits], Iterator[Problem]], ...]] = (
+    check_unhealthy_partitions,
+    check_stalled_reassignments,
+    check_single_replica_topics,
+    check_blocked_deletions,
+)
+"""The per-topic checks. Each combines its excess topics into one problem, leaving out those that the user ignores."""
+
+
+@method_aliases(look="check")
+class ProblemDetector:
+    """A detector that runs all problem checks on a cluster's state, skipping the parts that have not changed."""
+
+    def __init__(self, screen: ScreenPriority | None = None) -> None:
+        self.limits = NO_LIMITS
+        """The limits that the user has set."""
+        self.unclean = UncleanProblems()
+        self._screen = screen or ScreenPriority()
+        self._tracker = ProblemTracker()
+        self._groups = GroupProblems()
+        self._last_inputs: tuple[object, ...] = ()
+        self.changes_at = inf
+        """The time when the problems will next change without any new data, in seconds since the epoch."""
+        self._checked_snapshot: ClusterSnapshot | None = None
+        self._cluster_problems: list[Problem] = []
+
+    def check(
+        self,
+        snapshot: ClusterSnapshot,
+        groups: GroupsSnapshot = EMPTY_GROUPS,
+        connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED,
+        *,
+        now: float,
+    ) -> ProblemsSnapshot:
+        """Return the current problems of the cluster, its groups and its connectors. `now` is in seconds since
+        the epoch.
+        """
+        inputs = (snapshot, groups, connectors)
+        is_same = len(self._last_inputs) == len(inputs) and all(map(is_, self._last_inputs, inputs))
+        if is_same and now < self.changes_at:
+            return self._tracker.view
+        if not self._last_inputs or self._last_inputs[0] is not snapshot:
+            self._check_snapshot(snapshot)
+        self._last_inputs, self.changes_at = inputs, connector_problems.next_escalation_time(connectors, now)
+        found = [
+            problem for check in TIME_DEPENDENT_CHECKS for problem in check(snapshot)
+        ] + self._cluster_problems
+        found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
+        self.changes_at = min(self.changes_at, self.unclean.changes_at)
+        found += connector_problems.connector_problems(connectors, now)
+        found += self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
+        gaps = [*_unchecked_parts(snapshot)]
+        gaps += () if self._groups.is_known else ("groups",)
+        gaps += () if connector_problems.are_connectors_known(connectors) else ("connectors",)
+        return self._tracker.take(self.limits.filter_problems(found, now), gaps, now)
+
+    def _check_snapshot(self, snapshot: ClusterSnapshot) -> None:
+        """Rerun the cluster and topic checks, unless only the quorum has changed since the last snapshot."""
+        if self._checked_snapshot is None or not is_same_except_quorum(snapshot, self._checked_snapshot):
+            paced, limits = self._screen.iterate, self.limits
+            found = [problem for check in paced(CLUSTER_CHECKS) for problem in check(snapshot)]
+            found += [problem for check in paced(TOPIC_CHECKS) for problem in check(snapshot, limits)]
+            self._cluster_problems = found
+        self._checked_snapshot = snapshot
+
+
+def _unchecked_parts(snapshot: ClusterSnapshot) -> Sequence[str]:
+    """Return the names of the parts of the cluster that could not be checked."""
+    faults = (fault for fault in snapshot.faults if (fault.what, fault.where) != NO_ZOOKEEPER)
+    gaps = [fault.what for fault in faults if fault.blocks]
+    if not snapshot.brokers_loaded:
+        gaps.append("brokers")
+    gaps += _unresponsive_broker_labels(snapshot)
+    if not snapshot.knows_topics or snapshot.topics.health.not_loaded:
+        gaps.append("topics")
+    elif snapshot.hides_topics:
+        gaps.append("some topics")
+    if snapshot.topics.health.without_replicas:
+        gaps.append("replicas")
+    if any(fault.what == MIN_ISR for fault in snapshot.faults) and not snapshot.knows_min_isr_counts:
+        gaps.append(MIN_ISR)
+    if snapshot.controller is None and not snapshot.has_no_controller:
+        gaps.append("controller")
+    if snapshot.is_partial:
+        gaps.append("data that timed out")
+    return tuple(dict.fromkeys(gaps))
+
+
+def _unresponsive_broker_labels(snapshot: ClusterSnapshot) -> Iterator[str]:
+    """Yield a label for each broker that is reported as up but does not respond to ktui, or one count if there
+    are many.
+    """
+    unresponsive = {fault.where for fault in snapshot.faults if fault.what == VERSIONS}
+    up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
+    found = [f"broker {broker}" for broker in up if f"broker {broker}" in unresponsive]
+    yield from found if len(found) <= MAX_NAMED_BROKERS else (f"{len(found)} brokers",)

@@ -1,0 +1,238 @@
+"""The immutable snapshot of all rates, which any thread may read. It is replaced at most once per second."""
+
+from __future__ import annotations
+
+from array import array
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from heapq import nlargest
+from math import inf
+from typing import Final, NamedTuple
+
+from ktui.adapters.rates.activity import ActivityChange
+from ktui.adapters.rates.exact import BrokerRates
+from ktui.adapters.rates.frames import TIERS, RateFrame
+from ktui.adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, RateMethod
+from ktui.adapters.rates.meter import OwnTraffic
+from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.smoothing import SmoothedRate
+
+SMOOTHING_FRAMES: Final = 10
+"""The frames read to smooth a partition's rate. The oldest lie outside the window and only reveal a sudden change."""
+CACHED_BUSIEST: Final = 100
+"""The number of busiest topics that are cached after the first query."""
+
+
+class RatePoint(NamedTuple):
+    """One point in a rate history. Its value is None if the rate was unknown."""
+
+    at: float
+    """The end of the averaged interval, in seconds since the epoch."""
+    value: float | None
+
+
+COMPARED_FRAMES: Final = 60
+"""The number of recent frames checked for traffic, which is more than any sparkline shows."""
+EMPTY_TOPIC_SERIES: Final[SeriesSnapshot[str]] = SeriesSnapshot({}, ((),) * len(TIERS), array("f"))
+EMPTY_TOTAL_SERIES: Final[SeriesSnapshot[int | ClusterKey]] = SeriesSnapshot(
+    {}, ((),) * len(TIERS), array("f")
+)
+
+
+@dataclass(frozen=True, eq=False)
+class RatesSnapshot:
+    """An immutable snapshot of the throughput of topics, partitions, brokers and the cluster.
+
+    A rate of 0.0 means known to be idle, and None means unknown. A value that is missing from a history may
+    appear in the next snapshot, once a later sample has covered its time.
+    """
+
+    revision: int = 0
+    at: float = 0.0
+    """The time of the latest frame, in seconds since the epoch."""
+    clock: float = 0.0
+    """The time of the latest frame, as `time.monotonic()`."""
+    own: OwnTraffic | None = None
+    """The load that ktui itself puts on the cluster."""
+    active_period_s: float = 1.0
+    """The sampling interval of active topics. It exceeds one second when there are too many for the traffic budget."""
+    shortened: str | None = None
+    """A sentence explaining why the history was shortened, or None if it was not."""
+    began: tuple[ActivityChange, ...] = ()
+    """Topics that became active after being idle, newest first."""
+    stopped: tuple[ActivityChange, ...] = ()
+    """Topics that were steadily active and have stopped, newest first."""
+    topics: SeriesSnapshot[str] = EMPTY_TOPIC_SERIES
+    totals: SeriesSnapshot[int | ClusterKey] = EMPTY_TOTAL_SERIES
+    partitions: Mapping[str, tuple[RateFrame, ...]] = field(default_factory=dict)
+    quiet: Mapping[str, float] = field(default_factory=dict)
+    """Topics that have never had traffic, with the monotonic time since which they are known to be idle."""
+    record_sizes: Mapping[str, float] = field(default_factory=dict)
+    total_record_sizes: Mapping[int | ClusterKey, float] = field(default_factory=dict)
+    exact: Mapping[int, BrokerRates] = field(default_factory=dict)
+    pins_left_out: int = 0
+    """The number of pinned partitions that have no history because of the partition limit."""
+
+    def messages_per_s(self, topic: str) -> float | None:
+        """Return a topic's smoothed message rate, as shown beside its sparkline."""
+        return self.per_s(topic)
+
+    def per_s(self, key: RateKey) -> float | None:
+        """Return the message rate of a topic, partition, broker or the cluster, or None if it is unknown.
+
+        The rate is a five-second average that restarts on a sudden change.
+        """
+        if isinstance(key, tuple):
+            return self._partition_rate(*key)
+        if isinstance(key, str):
+            rate = self.topics.current_rate(key)
+            return 0.0 if rate is None and key in self.quiet else rate
+        return self.totals.current_rate(key)
+
+    def spark(self, key: RateKey, width: int) -> tuple[float | None, ...]:
+        """Return the latest `width` rates for a sparkline, oldest first, padded with None on the left."""
+        values = self._values(key, self._frames(key, 0, width))
+        return (*(None,) * (width - len(values)), *values)
+
+    def history(self, key: RateKey, span_s: float) -> tuple[RatePoint, ...]:
+        """Return the message rates over the last `span_s` seconds, oldest first.
+
+        The resolution is 1 second for up to five minutes, 10 seconds for up to an hour, and 5 minutes beyond
+        that. The most recent points come from the finer tiers.
+        """
+        coarsest = next(
+            (n for n, tier in enumerate(TIERS) if tier.step_s * tier.count >= span_s), len(TIERS) - 1
+        )
+        points: list[RatePoint] = []
+        for tier in range(coarsest, -1, -1):
+            last = points[-1].at if points else self.at - span_s
+            points += [point for point in self._points(key, tier, TIERS[tier].count) if point.at > last]
+        return tuple(points)
+
+    def bytes_per_s(self, key: str | int | ClusterKey) -> BytesRate | None:
+        """Return the incoming byte rate of a topic, broker or the cluster, without replication, or None if unknown."""
+        exact = self._exact_bytes_in(key)
+        if exact is not None:
+            return BytesRate(exact, RateMethod.METRICS)
+        messages = self.per_s(key)
+        if not messages:
+            return None if messages is None else BytesRate(0.0, RateMethod.LOG_GROWTH)
+        size = self.record_sizes.get(key) if isinstance(key, str) else self.total_record_sizes.get(key)
+        return None if size is None else BytesRate(messages * size, RateMethod.LOG_GROWTH)
+
+    def bytes_out_per_s(self, key: str | int | ClusterKey) -> float | None:
+        """Return the byte rate sent to consumers, or None if broker metrics are unavailable."""
+        if isinstance(key, int):
+            rates = self.exact.get(key)
+            return rates.bytes_out if rates else None
+        if not self._has_all_counters:
+            return None
+        if isinstance(key, str):
+            return sum(rates.topic_bytes_out.get(key, 0.0) for rates in self.exact.values())
+        return _sum_or_none(rates.bytes_out for rates in self.exact.values())
+
+    def handler_idle(self, broker: int) -> float | None:
+        """Return the fraction of time that a broker's request handlers are idle, or None without broker metrics."""
+        rates = self.exact.get(broker)
+        return rates.handler_idle if rates else None
+
+    def record_bytes(self, topic: str) -> float | None:
+        """Return the mean on-disk size of a topic's records, or None if it is unknown."""
+        return self.record_sizes.get(topic)
+
+    def is_like(self, other: RatesSnapshot) -> bool:
+        """Return whether this snapshot differs from `other` only in time, with no traffic in any sparkline."""
+        return (
+            self.quiet is other.quiet
+            and self.topics.slots is other.topics.slots
+            and self.record_sizes is other.record_sizes
+            and not (self.exact or other.exact)
+            and self.partitions.keys() == other.partitions.keys()
+            and not any(any(frame.values) for frame in self.topics.tiers[0][-COMPARED_FRAMES:])
+        )
+
+    def busiest(self, count: int) -> tuple[str, ...]:
+        """Return the names of up to `count` topics with the highest rates, highest first. Idle topics are omitted."""
+        if count > CACHED_BUSIEST:
+            return tuple(name for _, name in nlargest(count, self._active_topics()))
+        return self._busiest[:count]
+
+    @cached_property
+    def _busiest(self) -> tuple[str, ...]:
+        """Return the cached ranking of topic names by rate, highest first."""
+        return tuple(name for _, name in nlargest(CACHED_BUSIEST, self._active_topics()))
+
+    def _active_topics(self) -> Iterator[tuple[float, str]]:
+        """Yield (rate, name) for each topic whose rate is above zero."""
+        shown = self.topics.shown
+        for name, slot in self.topics.slots.items():
+            if slot < len(shown) and shown[slot] > 0:
+                yield shown[slot], name
+
+    def _points(self, key: RateKey, tier: int, count: int) -> list[RatePoint]:
+        """Return the latest `count` points of a series in one tier."""
+        frames = self._frames(key, tier, count)
+        return [
+            RatePoint(frame.at, value) for frame, value in zip(frames, self._values(key, frames), strict=True)
+        ]
+
+    def _frames(self, key: RateKey, tier: int, count: int) -> Sequence[RateFrame]:
+        """Return the latest `count` frames of the tier that holds a key's series."""
+        if isinstance(key, tuple):
+            return self.partitions.get(key[0], ())[-count:] if tier == 0 else ()
+        return (self.topics if isinstance(key, str) else self.totals).tiers[tier][-count:]
+
+    def _values(self, key: RateKey, frames: Sequence[RateFrame]) -> Sequence[float | None]:
+        """Return a key's rate in each frame: None if unknown, or zero while a topic was known to be idle."""
+        if isinstance(key, tuple):
+            slot: int | None = key[1]
+        elif isinstance(key, str):
+            slot = self.topics.slots.get(key)
+        else:
+            slot = self.totals.slots.get(key)
+        if slot is not None:
+            return [frame.value(slot) for frame in frames]
+        since = self.quiet.get(key, inf) if isinstance(key, str) else inf
+        if frames and since < frames[0].clock:
+            return (0.0,) * len(frames)
+        return [0.0 if frame.clock > since else None for frame in frames]
+
+    def _partition_rate(self, topic: str, index: int) -> float | None:
+        """Return a partition's smoothed message rate, or None if its latest rate is unknown."""
+        smoothed = SmoothedRate()
+        frames = self.partitions.get(topic, ())[-SMOOTHING_FRAMES:]
+        if not frames or frames[-1].value(index) is None:
+            return None
+        for frame in frames:
+            value = frame.value(index)
+            if value is not None:
+                smoothed.add(value, 1.0)
+        return smoothed.value
+
+    def _exact_bytes_in(self, key: str | int | ClusterKey) -> float | None:
+        """Return the incoming byte rate according to broker metrics, or None if they are missing or incomplete."""
+        if isinstance(key, int):
+            rates = self.exact.get(key)
+            return rates.bytes_in if rates else None
+        if not self._has_all_counters:
+            return None
+        if isinstance(key, str):
+            reported = [r.topic_bytes_in[key] for r in self.exact.values() if key in r.topic_bytes_in]
+            return sum(reported) if reported else None
+        return _sum_or_none(rates.bytes_in for rates in self.exact.values())
+
+    @cached_property
+    def _has_all_counters(self) -> bool:
+        """Return whether metrics are available for every broker."""
+        brokers = {key for key in self.totals.slots if key is not CLUSTER}
+        return bool(self.exact) and brokers <= self.exact.keys()
+
+
+def _sum_or_none(values: Iterable[float | None]) -> float | None:
+    """Return the sum of the values, or None if any of them is None."""
+    known = list(values)
+    return None if None in known else sum(value for value in known if value is not None)
+
+
+EMPTY_RATES: Final = RatesSnapshot()

@@ -1,0 +1,203 @@
+"""Track the end offsets of one topic's partitions, and the rates between consecutive samples."""
+
+from __future__ import annotations
+
+from array import array
+from collections.abc import Sequence
+from math import inf, nan
+from typing import Final
+
+from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.rates.activity import TopicActivity
+from ktui.adapters.rates.smoothing import SmoothedRate
+from ktui.aliases import method_aliases
+
+UNKNOWN: Final = -1
+NEVER: Final = -inf
+ENTRY_BYTES: Final = 44
+TOPIC_BYTES: Final = 6
+
+LeaderPartitions = tuple[int, tuple[int, ...]]
+"""A leader's broker ID and the indexes of the partitions that it leads."""
+
+
+@method_aliases(
+    confirm="record_unchanged",
+    follow="update_metadata",
+    knows="set_baseline",
+    take="record_offsets",
+    take_epochs="record_epochs",
+    wake="skip_idle_samples",
+)
+class TopicRateTracker:
+    """The end offsets and message rates of the partitions of one sampled topic.
+
+    Times are `time.monotonic()` values, and an unknown rate is NaN. A partition without a leader cannot be
+    written to, so its rate is zero and no sample is expected.
+    """
+
+    __slots__ = (
+        "_epochs",
+        "_leaders",
+        "_offsets",
+        "activity",
+        "cost_bytes",
+        "covers_from",
+        "groups",
+        "has_value",
+        "id",
+        "missed",
+        "moved_at",
+        "name",
+        "rates",
+        "shown",
+        "stamps",
+        "table",
+    )  # fmt: skip
+
+    def __init__(self, topic: Topic) -> None:
+        self.name = topic.name
+        self.id: bytes | None = topic.id
+        self.table = b""
+        self._leaders: list[int] = []
+        self._offsets = array("q")
+        self._epochs = array("i")
+        self.rates = array("d")
+        """The records per second of each partition, measured between its last two samples."""
+        self.stamps = array("d")
+        """The time of each partition's last sample: `NEVER` before the first sample, or +inf if it has no leader."""
+        self.groups: tuple[LeaderPartitions, ...] = ()
+        self.cost_bytes = 0
+        """The approximate network cost of one sample, for request and response together."""
+        self.moved_at = NEVER
+        """The time of the last sample in which any end offset increased."""
+        self.shown = SmoothedRate()
+        self.activity = TopicActivity()
+        self.has_value = False
+        """Whether the topic's rate has ever been known."""
+        self.covers_from: float | None = None
+        """The start of the period that the next rate covers, or None after a failed sample, when it covers only
+        its own tick.
+        """
+        self.missed = 0
+        """The number of consecutive ticks in which a due sample was missing."""
+        self.update_metadata(topic)
+
+    def update_metadata(self, topic: Topic) -> bool:
+        """Apply the topic's current metadata, and return whether the offset requests must be rebuilt."""
+        if topic.table is self.table and topic.id == self.id:
+            return False
+        leaders = column(topic.table, Column.LEADER).tolist()
+        is_recreated = topic.id != self.id and None not in (topic.id, self.id)
+        if is_recreated or len(leaders) < len(self._leaders):
+            self._reset()
+        self.id = topic.id or self.id
+        self.table = topic.table
+        if leaders == self._leaders:
+            return is_recreated
+        self._grow(len(leaders))
+        for index, leader in enumerate(leaders):
+            self._set_has_leader(index, leader >= 0)
+        self._leaders = leaders
+        self.groups = partitions_by_leader(topic.table)
+        self.cost_bytes = ENTRY_BYTES * len(leaders) + len(self.groups) * (TOPIC_BYTES + 2 * len(self.name))
+        return True
+
+    def _reset(self) -> None:
+        """Discard all samples, because the topic was recreated."""
+        self._leaders = []
+        for values in (self._offsets, self._epochs, self.rates, self.stamps):
+            del values[:]
+        self.covers_from = None
+        self.has_value = False
+        self.shown.reset()
+
+    def _grow(self, count: int) -> None:
+        """Extend the per-partition arrays to `count` partitions with unknown values."""
+        more = count - len(self._offsets)
+        self._offsets.extend([UNKNOWN] * more)
+        self._epochs.extend([UNKNOWN] * more)
+        self.rates.extend([nan] * more)
+        self.stamps.extend([NEVER] * more)
+
+    def _set_has_leader(self, index: int, has_leader: bool) -> None:
+        """Update a partition's sampling state when it loses or regains a leader."""
+        if not has_leader:
+            self._offsets[index] = UNKNOWN
+            self.rates[index] = 0.0
+            self.stamps[index] = inf
+        elif self.stamps[index] == inf:
+            self.rates[index] = nan
+            self.stamps[index] = NEVER
+
+    def record_offsets(self, indexes: Sequence[int], offsets: Sequence[int], at: float) -> None:
+        """Record end offsets sampled at time `at`, and compute the partitions' rates.
+
+        A decreased offset makes the rate unknown, because the log was truncated or replaced.
+        """
+        known, rates, stamps = self._offsets, self.rates, self.stamps
+        for index, offset in zip(indexes, offsets, strict=True):
+            before = known[index]
+            if before == offset:
+                rates[index] = 0.0
+            elif before < 0 or offset < before:
+                rates[index] = nan
+            else:
+                elapsed = at - stamps[index]
+                rates[index] = (offset - before) / elapsed if elapsed > 0 else nan
+                self.moved_at = at
+            known[index] = offset
+            stamps[index] = at
+
+    def record_unchanged(self, indexes: Sequence[int], at: float) -> None:
+        """Record that the end offsets of these partitions were unchanged at time `at`."""
+        for index in indexes:
+            if self.stamps[index] != inf:
+                self.rates[index] = 0.0
+                self.stamps[index] = at
+
+    def skip_idle_samples(self, clock: float, samples: int) -> None:
+        """Account for `samples` ticks up to `clock` in which this tracker was not updated because there was no
+        traffic.
+        """
+        if self.covers_from is not None:
+            self.covers_from = clock
+        self.activity.still += samples
+
+    def record_epochs(self, indexes: Sequence[int], epochs: Sequence[int]) -> None:
+        """Record leader epochs. A decreased epoch means that the topic was recreated, and invalidates the offset."""
+        for index, epoch in zip(indexes, epochs, strict=True):
+            if 0 <= epoch < self._epochs[index]:
+                self._offsets[index] = UNKNOWN
+            if epoch >= 0:
+                self._epochs[index] = epoch
+
+    def set_baseline(self, index: int, offset: int, at: float) -> None:
+        """Set an earlier sample of a partition, against which the next sample is measured."""
+        self._offsets[index] = offset
+        self.stamps[index] = at
+
+    def fail(self, indexes: Sequence[int]) -> None:
+        """Mark these partitions as not sampled. Records written in the meantime count towards no rate."""
+        for index in indexes:
+            if index < len(self._offsets) and self.stamps[index] != inf:
+                self._offsets[index] = UNKNOWN
+                self.rates[index] = nan
+        self.covers_from = None
+
+    def rate(self) -> float:
+        """Return the topic's total message rate, or NaN if the rate of any partition is unknown."""
+        return sum(self.rates) if self.groups else nan
+
+    def sampled_at(self) -> float:
+        """Return the time of the last sample of the least recently sampled partition."""
+        return min(self.stamps, default=NEVER)
+
+    def offset_at(self, index: int, at: float) -> float | None:
+        """Estimate a partition's end offset shortly after its last sample from its rate, or return None if unknown."""
+        if index >= len(self._offsets) or self._offsets[index] < 0:
+            return None
+        rate = self.rates[index]
+        elapsed_s = min(max(at - self.stamps[index], 0.0), 5.0)
+        return self._offsets[index] + (rate * elapsed_s if rate == rate else 0.0)

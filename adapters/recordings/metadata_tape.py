@@ -1,0 +1,332 @@
+"""Plays a `__cluster_metadata-0` directory as a tape, starting from the oldest available state.
+
+The directory is only read, and may be in use. Records appended during playback are not seen. Nothing in it says
+which records are committed, so the last records of a copy may be ones that the cluster discarded.
+
+A segment, `<base offset, 20 digits>.log`, holds consecutive batches of the log. A checkpoint, `<end offset, 20
+digits>-<epoch, 10 digits>.checkpoint`, is a snapshot of the state below its end offset.
+
+`00000000000000000000-0000000000.checkpoint` holds the records that the cluster was formatted with, and is not a
+state of the cluster. Files that end in `.part` or `.deleted` are incomplete. Source:
+`kafka.raft.KafkaMetadataLog` and `org.apache.kafka.snapshot.Snapshots`.
+"""
+
+from __future__ import annotations
+
+import re
+import struct
+from bisect import bisect_right
+from collections.abc import Generator, Iterator
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
+from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import read_properties
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.metadata_log.decoding.batches import CorruptLogBatchError, LogBatch, read_batch_at
+from ktui.adapters.metadata_log.image import MetadataImage
+from ktui.adapters.recordings.documents import ChapterState, DataLossStep, EventsStep, SourceHealth, Step
+from ktui.adapters.recordings.rates_state import RatesState
+from ktui.frozen import frozen
+
+METADATA_DIR_NAME: Final = "__cluster_metadata-0"
+_SEGMENT: Final = re.compile(r"(\d{20})\.log")
+_CHECKPOINT: Final = re.compile(r"(\d{20})-(\d{10})\.checkpoint")
+_BATCH_PREFIX: Final = struct.Struct(">qi")
+_DELTA_AND_TIMESTAMPS: Final = struct.Struct(">iqq")
+_DELTA_POSITION: Final = 23
+_MIN_BATCH_BYTES: Final = 61
+"""The size of a record batch without records."""
+PROGRAM: Final = "kafka"
+
+
+@frozen
+class Segment:
+    """A segment file of the metadata log."""
+
+    path: Path
+    base_offset: int
+
+
+@frozen
+class Checkpoint:
+    """A checkpoint file: a snapshot of all metadata below its end offset."""
+
+    path: Path
+    end_offset: int
+    epoch: int
+
+
+@frozen
+class MetadataFiles:
+    """The segments and checkpoints of a metadata log directory, each in offset order."""
+
+    folder: Path
+    segments: tuple[Segment, ...]
+    checkpoints: tuple[Checkpoint, ...]
+    cluster_id: str | None
+    """The ID in the `meta.properties` file next to the directory, or None if that file is missing."""
+
+
+@frozen
+class SegmentSpan:
+    """The offsets and timestamps that a segment covers, according to its batch headers."""
+
+    last_offset: int
+    """The last offset, or -1 if the segment has no batches."""
+    first_at: float
+    last_at: float
+    marks: dict[int, float]
+    """The append time of the last batch below each requested end offset."""
+
+
+def find_files(folder: Path) -> MetadataFiles:
+    """List the segments and checkpoints in `folder`, or in its `__cluster_metadata-0` subdirectory.
+
+    Raises ConfigError if the directory is unreadable or contains no metadata log.
+    """
+    subdirectory = folder / METADATA_DIR_NAME
+    log_dir = subdirectory if subdirectory.is_dir() else folder
+    try:
+        paths = sorted(path for path in log_dir.iterdir() if path.is_file())
+    except OSError as error:
+        raise ConfigError(f"{folder}: {error.strerror or error}") from error
+    found = ((path, _SEGMENT.fullmatch(path.name)) for path in paths)
+    segments = tuple(Segment(path, int(match[1])) for path, match in found if match)
+    found = ((path, _CHECKPOINT.fullmatch(path.name)) for path in paths)
+    checkpoints = tuple(
+        Checkpoint(path, int(match[1]), int(match[2])) for path, match in found if match and int(match[1])
+    )
+    if not segments and not checkpoints:
+        raise ConfigError(f"{folder} contains no metadata log: no segment or checkpoint was found")
+    return MetadataFiles(log_dir, segments, checkpoints, _read_cluster_id(log_dir.parent / "meta.properties"))
+
+
+def read_file(path: Path) -> bytes:
+    """Return the contents of a file. Raises ConfigError if it cannot be read."""
+    try:
+        return path.read_bytes()
+    except OSError as error:
+        raise ConfigError(f"{path}: {error.strerror or error}") from error
+
+
+def scan_segment(data: bytes, ends: set[int]) -> SegmentSpan:
+    """Scan a segment's batch headers for its offsets and timestamps, stopping at the first invalid header.
+
+    Nothing but the headers is validated. `ends` lists the end offsets whose append times are wanted.
+    """
+    position, first_at, last_at, last_offset, marks = 0, 0.0, 0.0, -1, dict[int, float]()
+    while position + _MIN_BATCH_BYTES <= len(data):
+        base, length = _BATCH_PREFIX.unpack_from(data, position)
+        next_position = position + _BATCH_PREFIX.size + length
+        if base < 0 or length < _MIN_BATCH_BYTES - _BATCH_PREFIX.size or next_position > len(data):
+            break
+        delta, _, max_timestamp = _DELTA_AND_TIMESTAMPS.unpack_from(data, position + _DELTA_POSITION)
+        if last_offset < 0:
+            first_at = max_timestamp / 1000
+        last_offset, last_at = base + delta, max(last_at, max_timestamp / 1000)
+        if last_offset + 1 in ends:
+            marks[last_offset + 1] = last_at
+        position = next_position
+    return SegmentSpan(last_offset, first_at, last_at, marks)
+
+
+def iter_batches(data: bytes, offset: int) -> Iterator[LogBatch]:
+    """Yield the complete batches that end at or after `offset`. Raises `CorruptLogBatchError` on invalid or
+    truncated data.
+    """
+    position = 0
+    while True:
+        batch, position = read_batch_at(data, position)
+        if batch is None:
+            if position < len(data):
+                raise CorruptLogBatchError(position, "the last batch is truncated")
+            return
+        if batch.last_offset >= offset:
+            yield batch
+
+
+def _read_cluster_id(path: Path) -> str | None:
+    """Return `cluster.id` from a properties file, or None if it cannot be read."""
+    try:
+        entry = read_properties(path).get("cluster.id")
+    except ConfigError:
+        return None
+    return None if entry is None else entry.value
+
+
+class _StartPoint(NamedTuple):
+    """A point at which playback can start: a checkpoint, or an empty cluster if `checkpoint` is None."""
+
+    at: float
+    offset: int
+    checkpoint: Checkpoint | None
+
+
+class MetadataLogTape:
+    """A tape that plays the segments and checkpoints in a KRaft metadata log directory.
+
+    Raises ConfigError if the directory has no metadata log, or if no part of the log can be played.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self._files = find_files(folder)
+        self._corruption: dict[int, str] = {}
+        """The corruption messages, by log offset."""
+        self._is_cut_short = False
+        self._last_offset = -1
+        self._first_at = self._ends_at = 0.0
+        self._starts = self._find_start_points(self._files)
+        if not self._starts:
+            raise ConfigError(
+                f"{folder}: the log starts at offset {self._files.segments[0].base_offset:,}, and there is no "
+                "checkpoint for the earlier records"
+            )
+        self._start_times = [start.at for start in self._starts]
+
+    @property
+    def name(self) -> str:
+        return self._files.cluster_id or "metadata log"
+
+    @property
+    def begins_at(self) -> float:
+        return self._start_times[0]
+
+    @property
+    def ends_at(self) -> float:
+        return max(self._ends_at, self.begins_at)
+
+    @property
+    def damage(self) -> str | None:
+        """Return a description of the corruption found so far, or None if there is none."""
+        if not self._corruption:
+            return None
+        return f"{self._files.folder}: " + "; ".join(
+            self._corruption[offset] for offset in sorted(self._corruption)
+        )
+
+    @property
+    def is_damaged(self) -> bool:
+        """Return whether more is lost than a final batch that was still being written."""
+        return any(offset <= self._last_offset for offset in self._corruption)
+
+    def chapter_at(self, at: float) -> float:
+        """Return the time of the last start point at or before `at`, or of the first if there is none."""
+        return self._start_times[max(0, bisect_right(self._start_times, at) - 1)]
+
+    def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
+        """Yield the steps from the start point at `chapter_at`, resuming at the next checkpoint after corruption."""
+        index = max(0, bisect_right(self._start_times, chapter_at) - 1)
+        while index is not None and index < len(self._starts):
+            lost_offset = yield from self._steps_from(self._starts[index])
+            if lost_offset is None:
+                return
+            later_starts = (n for n, start in enumerate(self._starts) if start.offset > lost_offset)
+            index = next(later_starts, len(self._starts))
+
+    # Indexing
+
+    def _find_start_points(self, files: MetadataFiles) -> list[_StartPoint]:
+        """Scan the batch headers of all segments, and return the points at which playback can start.
+
+        The scan also records the time range and the last offset of the log.
+        """
+        ends = {checkpoint.end_offset for checkpoint in files.checkpoints}
+        marks: dict[int, float] = {}
+        for segment in files.segments:
+            span = scan_segment(read_file(segment.path), ends)
+            if span.last_offset < 0:
+                continue
+            self._first_at = self._first_at or span.first_at
+            marks |= {end: max(at, self._ends_at) for end, at in span.marks.items()}
+            self._last_offset, self._ends_at = span.last_offset, max(self._ends_at, span.last_at)
+        starts: list[_StartPoint] = []
+        if files.segments and files.segments[0].base_offset == 0 and self._first_at:
+            starts.append(_StartPoint(self._first_at, 0, None))
+        for checkpoint in files.checkpoints:
+            at = marks.get(checkpoint.end_offset) or _read_creation_time(checkpoint)
+            if at is not None:
+                starts.append(
+                    _StartPoint(max(at, starts[-1].at) if starts else at, checkpoint.end_offset, checkpoint)
+                )
+        return starts
+
+    # Playback
+
+    def _steps_from(self, start: _StartPoint) -> Generator[Step, None, int | None]:
+        """Yield all steps from a start point. Return the offset at which data is lost, or None if none is."""
+        image = MetadataImage()
+        try:
+            if start.checkpoint is not None:
+                _load_checkpoint(image, start.checkpoint)
+        except CorruptLogBatchError as damage:
+            assert start.checkpoint is not None
+            yield self._record_corruption(start.offset, start.at, f"{start.checkpoint.path.name}: {damage}")
+            return start.offset
+        yield self._build_chapter_state(image, start)
+        at, offset = start.at, start.offset
+        for segment in self._segments_from(offset):
+            try:
+                for batch in iter_batches(read_file(segment.path), offset):
+                    if batch.base_offset > offset:
+                        raise CorruptLogBatchError(
+                            0, f"offsets {offset:,} to {batch.base_offset - 1:,} are missing"
+                        )
+                    at, offset = max(at, batch.timestamp_ms / 1000), batch.last_offset + 1
+                    events = image.apply_batch(batch, seen_at=at)
+                    if events:
+                        yield EventsStep(at, events)
+            except CorruptLogBatchError as damage:
+                yield self._record_corruption(offset, at, f"{segment.path.name}: {damage}")
+                return offset
+        return None
+
+    def _segments_from(self, offset: int) -> Iterator[Segment]:
+        """Yield the segment that contains `offset`, and all later segments."""
+        segments = self._files.segments
+        first = max(0, bisect_right([segment.base_offset for segment in segments], offset) - 1)
+        yield from segments[first:]
+
+    def _build_chapter_state(self, image: MetadataImage, start: _StartPoint) -> ChapterState:
+        """Build the initial state for a start point from a metadata image."""
+        stamp = Stamp(SourceName.METADATA_LOG, start.at, start.at, start.offset - 1)
+        events = run_steps_sync(image.full_state_events(stamp))
+        identity = ClusterIdentified(stamp, self._files.cluster_id, None)
+        return ChapterState(
+            start.at,
+            self.name,
+            PROGRAM,
+            ReducerCheckpoint((*events, identity), taken_at=start.at),
+            RatesState(),
+            SourceHealth(),
+        )
+
+    def _record_corruption(self, offset: int, at: float, reason: str) -> DataLossStep:
+        """Record corruption at `offset`, and return the step that reports it."""
+        timestamp = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
+        self._corruption[offset] = f"corrupt at offset {offset:,}, after {timestamp}: {reason}"
+        return DataLossStep(
+            at, f"the metadata log is corrupt at offset {offset:,}; changes after {timestamp} are lost"
+        )
+
+
+def _load_checkpoint(image: MetadataImage, checkpoint: Checkpoint) -> None:
+    """Load a checkpoint into `image`. Raises `CorruptLogBatchError` if the checkpoint is incomplete."""
+    last: LogBatch | None = None
+    for last in iter_batches(read_file(checkpoint.path), 0):
+        run_steps_sync(image.load_batch(last))
+    if last is None or not last.is_control:
+        raise CorruptLogBatchError(0, "the checkpoint is truncated")
+
+
+def _read_creation_time(checkpoint: Checkpoint) -> float | None:
+    """Return the time at which a checkpoint was created, or None if it cannot be read."""
+    try:
+        return next(
+            (batch.timestamp_ms / 1000 for batch in iter_batches(read_file(checkpoint.path), 0)), None
+        )
+    except (CorruptLogBatchError, ConfigError):
+        return None

@@ -1,0 +1,418 @@
+"""Parsing of a single filter term: a condition on the key, value, a header, the time or a JSON field, or a
+search text.
+
+Texts are also searched for in the escaped forms that JSON libraries write. Many libraries escape non-ASCII
+characters, and PHP also escapes slashes.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable
+from datetime import tzinfo
+from enum import Enum, auto
+from typing import Final, NamedTuple
+
+from ktui.adapters.parsing.json_field_syntax import (
+    NAME,
+    QUOTED,
+    parse_bare_literal,
+    parse_field_path,
+    unquote,
+    unquote_json,
+)
+from ktui.adapters.parsing.json_fields import (
+    Expression,
+    FieldComparison,
+    FieldExists,
+    FieldPath,
+    FieldRegexMatch,
+    RecursiveStep,
+)
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.operands import compile_regex, parse_partition_list
+from ktui.adapters.records.filters.scanner import OPERATOR_FOLLOWS, FilterScanner, Operand
+from ktui.adapters.records.filters.traces import parse_trace_id, trace_id_encodings
+from ktui.adapters.records.keys import KeyFormat, key_bytes
+from ktui.adapters.records.timestamps import parse_record_time_ms
+
+_REQUIRED_ESCAPES: Final = {'"': '\\"', "\\": r"\\", "\n": r"\n", "\r": r"\r", "\t": r"\t"}
+_HTML_CHARACTERS: Final = "<>&='"
+_FIELD: Final = re.compile(
+    r"(?i:(?P<name>key(?::(?P<form>\w+))?|value|partition|time|headers?\.(?P<header>[^\s=~^*!<>()]+)))"
+    + OPERATOR_FOLLOWS
+)
+_HEADER: Final = re.compile(r"(?i:headers?)\.([^\s=~^*!<>()]+)(?=[\s)]|$)")
+_TRACE: Final = re.compile(r"(?i:trace:id)" + OPERATOR_FOLLOWS)
+_TOMBSTONE: Final = re.compile(r"(?i:tombstone)(?=[\s)]|&&|\|\||$)")
+_PATH: Final = re.compile(r"[.\[]|\$[.\[]")
+_BARE_PATH: Final = re.compile(
+    rf"""(?![\d-]){NAME}(?:\.{NAME}|\.(?:{QUOTED})|\[(?:[^\]"']|{QUOTED})*\])*""" + OPERATOR_FOLLOWS
+)
+_QUOTED_NAME: Final = re.compile(rf"({QUOTED}){OPERATOR_FOLLOWS}")
+_JSON_PAIR: Final = re.compile(rf"""({QUOTED})\s*:\s*({QUOTED}|[^\s,)"'{{}}\[\]]+)\s*,?""")
+_PARTITIONS: Final = re.compile(r"\d+(?:\s*[,-]\s*\d+)*(?![^\s)])")
+_ZONE: Final = re.compile(r"(?!(?:and|or|not)$)[A-Za-z]{2,5}")
+_MAX_TIME_WORDS: Final = 4
+"""The maximum number of words in a time such as `2026-11-23 13:00 UTC`."""
+_INVALID_IN_WORD: Final = re.compile(r"[=<>~!^*|()\[\]{}\"'“”„\u2018\u2019«»≤≥≠]|^&+$|[,;]$")
+_OPERATOR_WORDS: Final = re.compile(r"(?i)(?:is|in|equals|contains|like|matches|between|before|after)\b")
+_DIGIT: Final = re.compile(r"\d")
+_RESERVED_NAME_HINTS: Final = {
+    "key": "keys cannot be filtered by field; use key=K, key^=K, key*=K or key~REGEX",
+    "offset": "to start at an offset, use --from or :from, e.g. +5000; for a value field, write .offset",
+    "timestamp": "to filter by record timestamp, use time>=…; for a value field, write .timestamp",
+    "partitions": "to select partitions, use partition=0,4-6; for a value field, write .partitions",
+    "header": "specify the header name, as in header.trace=abc; for a value field, write .header",
+    "headers": "specify the header name, as in header.trace=abc; for a value field, write .headers",
+    "topic": "list the topics after tail, e.g. order*,payments; for a value field, write .topic",
+    "tombstone": "use tombstone or !tombstone without a value; for a value field, write .tombstone",
+}
+
+
+def escaped_variants(text: str) -> Iterable[str]:
+    """Return the text followed by each distinct way that common JSON libraries escape it."""
+    escapers = (
+        str,
+        _make_escaper(_REQUIRED_ESCAPES),
+        _make_escaper(_REQUIRED_ESCAPES, numbers="04x"),  # Python, and many others
+        _make_escaper({**_REQUIRED_ESCAPES, "/": r"\/"}, numbers="04x"),  # PHP
+        _make_escaper(
+            {**_REQUIRED_ESCAPES, **{char: f"\\u{ord(char):04x}" for char in _HTML_CHARACTERS}}
+        ),  # Gson
+        _make_escaper(
+            {"\\": r"\\", **{char: f"\\u{ord(char):04X}" for char in "\"<>&'+`"}}, numbers="04X"
+        ),  # .NET
+    )
+    return dict.fromkeys(escape(text) for escape in escapers)
+
+
+def _make_escaper(replacements: dict[str, str], *, numbers: str = "") -> Callable[[str], str]:
+    """Create a function that escapes text with the given replacements.
+
+    `numbers` is the format spec for escapes of non-ASCII characters. If it is empty, they are not escaped.
+    """
+
+    def write(text: str) -> str:
+        return "".join(replacements.get(char) or _escape_non_ascii(char, numbers) for char in text)
+
+    return write
+
+
+def _escape_non_ascii(char: str, numbers: str) -> str:
+    """Return the JSON Unicode escape of a non-ASCII character, or the character itself if it is ASCII or
+    `numbers` is empty.
+    """
+    if char.isascii() or not numbers:
+        return char
+    units = char.encode("utf-16-be", "surrogatepass")
+    return "".join(
+        f"\\u{int.from_bytes(units[index : index + 2], 'big'):{numbers}}" for index in range(0, len(units), 2)
+    )
+
+
+class TimeContext(NamedTuple):
+    """The reference time for relative times, and the default time zone. A `zone` of None means the local zone."""
+
+    at_ms: int
+    zone: tzinfo | None
+
+
+class TermEnd(Enum):
+    """The kind of token that ended a term, which determines what may follow it."""
+
+    OTHER = auto()
+    WORD = auto()
+    """Unquoted search text."""
+    PATH = auto()
+    """A field path without an operator."""
+    OPERAND = auto()
+    TEXT = auto()
+    """An unquoted string compared with a field. The next word may be meant as part of the string."""
+    NUMBER = auto()
+    """A number or a time."""
+
+
+class Term(NamedTuple):
+    """A parsed filter term and the kind of token that ended it."""
+
+    filter: Filter
+    kind: TermEnd = TermEnd.OTHER
+
+
+def parse_term(words: FilterScanner, now: TimeContext) -> Term:
+    """Parse the next term of a filter. Raises ValueError with a user-facing message if it is invalid."""
+    if (field := words.take(_FIELD)) is not None:
+        return _parse_record_term(words, field, now)
+    if (header := words.take(_HEADER)) is not None:
+        return _make_term(c.HasHeader(header[1]))
+    if words.take(_TRACE) is not None:
+        if words.read_operator() != "=":
+            raise ValueError("trace:id only supports =, as in trace:id=4bf92f3577b34da6")
+        return _make_term(trace_condition(_literal_text(words.read_operand("trace:id="))), TermEnd.OPERAND)
+    if words.take(_TOMBSTONE) is not None:
+        return _make_term(c.ValueIs(None))
+    if words.peek(_PATH) is not None:
+        return _parse_field_term(words, _parse_path(words, words.text))
+    if (bare := words.take(_BARE_PATH)) is not None:
+        return _parse_field_term(words, _parse_bare_path(words, bare[0].strip()))
+    if (name := words.take(_QUOTED_NAME)) is not None:
+        return _parse_field_term(words, FieldPath((unquote_json(name[1]),)))
+    if (pair := words.take(_JSON_PAIR)) is not None:
+        return _parse_json_pair(words, pair)
+    quoted = words.read_quoted()
+    if quoted is not None:
+        return _make_term(_substring_condition(c.AnyContains, unquote(quoted)))
+    return _parse_search_word(words)
+
+
+def trace_condition(text: str) -> c.Condition:
+    """Build a condition that matches a trace or correlation ID in any known header.
+
+    Raises ValueError if the ID is invalid.
+    """
+    trace_id = parse_trace_id(text)
+    forms = tuple(c.HasTrace(trace_id, encoded) for encoded in trace_id_encodings(trace_id))
+    return forms[0] if len(forms) == 1 else c.AnyOf(forms)
+
+
+def _make_term(condition: c.Condition, kind: TermEnd = TermEnd.OTHER) -> Term:
+    """Wrap a single condition in a `Term`."""
+    return Term(Filter((condition,)), kind)
+
+
+def _parse_search_word(scanner: FilterScanner) -> Term:
+    """Parse an unquoted word as search text. Raises ValueError if it looks like a mistyped condition."""
+    start = scanner.position
+    word = scanner.read_word()
+    is_list = scanner.depth and "," in word
+    if not word or _INVALID_IN_WORD.search(word) or is_list:
+        scanner.position = start
+        scanner.fail('invalid syntax; quote text that contains operators, brackets or quotes, e.g. "a=b"')
+    is_field = word.lower() in ("key", "value", "partition", "time") and scanner.peek(_OPERATOR_WORDS)
+    if is_field or (word.lower() == "partition" and scanner.peek(_DIGIT)):
+        scanner.fail(f"expected an operator such as = or ~ after {word}")
+    return _make_term(_substring_condition(c.AnyContains, word), TermEnd.WORD)
+
+
+def _parse_record_term(scanner: FilterScanner, field: re.Match[str], now: TimeContext) -> Term:
+    """Parse the operator and operand that follow `key`, `value`, `header.NAME`, `partition` or `time`."""
+    operator, name = scanner.read_operator() or "", field["name"].lower()
+    if name == "partition":
+        return _parse_partition_term(scanner, operator)
+    if name == "time":
+        return _make_term(_parse_time_condition(scanner, operator, now), TermEnd.NUMBER)
+    is_negated = operator in ("!=", "!~")
+    base_operator = operator.removeprefix("!")
+    allowed = ("=", "^=", "*=", "~") if name.startswith("key") else ("=", "*=", "~")
+    label = field["name"]
+    if base_operator not in allowed:
+        raise ValueError(f"{label} supports =, !=, {', '.join(allowed[1:-1])} and ~, but not {operator}")
+    operand = scanner.read_operand(f"{label}{operator}", is_pattern=base_operator == "~")
+    if not operand.is_quoted and base_operator == "=":
+        _check_exact_operand(scanner, label, operand.text)
+    if name.startswith("key"):
+        condition = _key_condition(base_operator, operand, field["form"])
+    elif name == "value":
+        condition = _value_condition(base_operator, operand)
+    else:
+        condition = _header_condition(field["header"], base_operator, operand)
+    return _make_term(c.Negation(condition) if is_negated else condition, TermEnd.OPERAND)
+
+
+def _check_exact_operand(scanner: FilterScanner, name: str, word: str) -> None:
+    """Raise ValueError if an unquoted operand of `=` has a wildcard or a trailing separator, or is itself a term."""
+    if word[0] == "*" or word[-1] == "*":
+        scanner.fail(
+            f'{word}: wildcards are not supported; use {name}*=… for "contains", or "{word}" in quotes to '
+            "match a literal *"
+        )
+    if word[-1] in ",;":
+        scanner.fail(
+            f'{word}: join conditions with "and", or quote the value if the "{word[-1]}" is part of it'
+        )
+    if _FIELD.match(word):
+        scanner.fail(f'expected a value for {name} before {word}; use "" for an empty string')
+
+
+def _parse_partition_term(scanner: FilterScanner, operator: str) -> Term:
+    """Parse the list of a `partition=` term. Raises ValueError for any other operator."""
+    if operator == "!=":
+        raise ValueError("a partition list cannot be negated; list the partitions you want instead")
+    if operator != "=":
+        raise ValueError("partition only supports =, as in partition=0,4-6")
+    listed = scanner.take(_PARTITIONS)
+    text = listed[0] if listed is not None else scanner.read_operand("partition=").text
+    return Term(Filter((), parse_partition_list(text)), TermEnd.NUMBER)
+
+
+def _parse_time_condition(scanner: FilterScanner, operator: str, now: TimeContext) -> c.Condition:
+    """Parse the operand of a `time` comparison into a time range condition."""
+    if operator not in (">=", ">", "<", "<="):
+        raise ValueError("time only supports >=, >, < and <=, as in time>=-5m")
+    quoted = scanner.read_quoted()
+    at_ms = (
+        _parse_unquoted_time(scanner, operator, now)
+        if quoted is None
+        else parse_record_time_ms(unquote(quoted), *now)
+    )
+    if operator in (">", "<="):
+        at_ms += 1
+    return c.InTimeRange(since=at_ms) if operator[0] == ">" else c.InTimeRange(until=at_ms)
+
+
+def _parse_unquoted_time(scanner: FilterScanner, operator: str, now: TimeContext) -> int:
+    """Consume the longest run of words that forms a time, such as `2h ago`, and return it in epoch milliseconds."""
+    tokens = [scanner.read_operand(f"time{operator}").text]
+    ends = [scanner.position]
+    while len(tokens) < _MAX_TIME_WORDS and (word := scanner.read_word()):
+        tokens.append(word)
+        ends.append(scanner.position)
+    for count in range(len(tokens), 0, -1):
+        try:
+            at_ms = parse_record_time_ms(" ".join(tokens[:count]), *now)
+        except ValueError:
+            is_zone = count > 1 and ":" in tokens[count - 2] and _ZONE.fullmatch(tokens[count - 1])
+            if count == 1 or is_zone:
+                raise
+        else:
+            scanner.position = ends[count - 1]
+            return at_ms
+    raise AssertionError("the first word is either a valid time or an error")
+
+
+def _key_condition(operator: str, operand: Operand, form: str | None) -> c.Condition:
+    """Build the condition for a `key` term. `form` is an optional key format such as `int64`."""
+    if form is not None and form not in set(KeyFormat):
+        raise ValueError(f"unknown key format key:{form}; valid formats are {', '.join(KeyFormat)}")
+    text = _literal_text(operand)
+    if operator == "~":
+        return c.KeyMatches(compile_regex(text))
+    if operator == "=" and _is_null(operand) and form is None:
+        return c.KeyIs(None)
+    data = key_bytes(text, KeyFormat(form or KeyFormat.TEXT))
+    if operator == "=":
+        return c.KeyIs(data)
+    return c.KeyStarts(data) if operator == "^=" else c.KeyContains(data)
+
+
+def _value_condition(operator: str, operand: Operand) -> c.Condition:
+    """Build the condition for a `value` term."""
+    text = _literal_text(operand)
+    if operator == "~":
+        return c.ValueMatches(compile_regex(text))
+    if operator == "*=":
+        return _substring_condition(c.ValueContains, text)
+    return c.ValueIs(None if _is_null(operand) else _encode_utf8(text))
+
+
+def _substring_condition(condition: type[c.AnyContains | c.ValueContains], text: str) -> c.Condition:
+    """Build a condition that matches the text or any of its JSON-escaped variants."""
+    forms = tuple(condition(_encode_utf8(variant)) for variant in escaped_variants(text))
+    return forms[0] if len(forms) == 1 else c.AnyOf(forms)
+
+
+def _header_condition(name: str, operator: str, operand: Operand) -> c.Condition:
+    """Build the condition for a `header.NAME` term that has an operator."""
+    text = _literal_text(operand)
+    if operator == "~":
+        return c.HeaderMatches(name, compile_regex(text))
+    return (
+        c.HeaderContains(name, _encode_utf8(text))
+        if operator == "*="
+        else c.HeaderIs(name, _encode_utf8(text))
+    )
+
+
+def _parse_path(scanner: FilterScanner, text: str) -> FieldPath:
+    """Parse the JSON field path at the scanner's position and advance past it."""
+    try:
+        path, scanner.position = parse_field_path(text, scanner.position)
+    except ValueError as error:
+        scanner.fail(str(error))
+    return path
+
+
+def _parse_bare_path(scanner: FilterScanner, text: str) -> FieldPath:
+    """Parse a value field path without a leading dot, such as `customer.name`.
+
+    Raises ValueError with a hint if the name is reserved, such as `offset`.
+    """
+    path, end = parse_field_path(f".{text}", 0)
+    first, *rest = path.steps
+    if end <= len(text):
+        scanner.fail(f'invalid field path {text}; for a field with this name, write .["{text}"]')
+    if rest and first == "value":
+        return FieldPath(tuple(rest))
+    hint = _RESERVED_NAME_HINTS.get(str(first).lower())
+    if hint is not None:
+        scanner.fail(hint)
+    return path
+
+
+def _parse_field_term(scanner: FilterScanner, path: FieldPath) -> Term:
+    """Parse the operator and operand after a JSON field path. Without an operator, the field only has to exist."""
+    operator = scanner.read_operator()
+    if operator is None:
+        return _make_term(c.JsonCondition(FieldExists(path)), TermEnd.PATH)
+    base_operator = operator.removeprefix("!") if operator == "!~" else operator
+    if base_operator in ("~", "*=", "^="):
+        operand = scanner.read_operand(operator, is_pattern=base_operator == "~")
+        text = (
+            unquote(operand.text) if operand.is_quoted and base_operator == "~" else _unescaped_text(operand)
+        )
+        source = {"~": text, "*=": re.escape(text), "^=": rf"\A{re.escape(text)}"}[base_operator]
+        matches = FieldRegexMatch(path, compile_regex(source), is_opposite=operator == "!~")
+        return _make_term(c.JsonCondition(matches), TermEnd.OPERAND)
+    start = scanner.position
+    operand = scanner.read_operand(operator)
+    expression, kind = _build_comparison(scanner, path, "==" if operator == "=" else operator, operand, start)
+    return _make_term(c.JsonCondition(expression), kind)
+
+
+def _build_comparison(
+    scanner: FilterScanner, path: FieldPath, operator: str, operand: Operand, start: int
+) -> tuple[Expression, TermEnd]:
+    """Build the expression that compares a field with an operand, and return it with the kind of the operand."""
+    if operand.is_quoted:
+        return FieldComparison(path, operator, unquote_json(operand.text)), TermEnd.OPERAND
+    try:
+        literal = parse_bare_literal(operand.text, is_ordered=operator[0] in "<>")
+    except ValueError as error:
+        scanner.position = start
+        scanner.fail(str(error))
+    return FieldComparison(path, operator, literal), TermEnd.TEXT if isinstance(
+        literal, str
+    ) else TermEnd.NUMBER
+
+
+def _parse_json_pair(scanner: FilterScanner, pair: re.Match[str]) -> Term:
+    """Parse a pasted JSON pair such as `"status": "failed"` into a term that matches at any depth of the value."""
+    try:
+        literal = (
+            unquote_json(pair[2]) if pair[2][0] in "\"'" else parse_bare_literal(pair[2], is_ordered=False)
+        )
+    except ValueError as error:
+        scanner.fail(str(error))
+    name = RecursiveStep(unquote_json(pair[1]))
+    return _make_term(c.JsonCondition(FieldComparison(FieldPath((name,)), "==", literal)), TermEnd.OPERAND)
+
+
+def _is_null(operand: Operand) -> bool:
+    """Return whether the operand is the unquoted word `null`."""
+    return not operand.is_quoted and operand.text.lower() == "null"
+
+
+def _literal_text(operand: Operand) -> str:
+    """Return the text of an operand without its quotes, and without interpreting JSON escapes."""
+    return unquote(operand.text) if operand.is_quoted else operand.text
+
+
+def _unescaped_text(operand: Operand) -> str:
+    """Return the text of an operand, interpreting JSON escapes if it is quoted."""
+    return unquote_json(operand.text) if operand.is_quoted else operand.text
+
+
+def _encode_utf8(text: str) -> bytes:
+    return text.encode("utf-8", "surrogateescape")

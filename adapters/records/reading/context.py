@@ -1,0 +1,375 @@
+"""The state shared by the parts of a running tail: its spec, partitions, counters and partitioner evidence."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
+from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordReceiver
+from ktui.adapters.records.reading.time_order import TimestampMerger
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import (
+    PartitionerEvidence,
+    StopReason,
+    TailCounts,
+    TailProgress,
+    TailSnapshot,
+    TailState,
+)
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.aliases import method_aliases
+
+_MAX_NOTES: Final = 20
+
+
+@method_aliases(
+    choose="select_partitions",
+    distrust="disable_prediction",
+    forget_topic="clear_topic_state",
+    give="deliver",
+    hear="observe",
+    is_handing_on="is_delivering",
+    is_trusting="has_predicted_partition",
+    judge="update_evidence",
+    look_for_older="wake_delivery",
+    looks="claim_samples",
+    mark="sample_rates",
+    reread="rewind",
+    restart_counts="reset_counts",
+    restart_places="reset_positions",
+    weigh="measure_batches",
+)
+class TailContext:
+    """The mutable state of one running tail, shared by its coordinator, readers and delivery task.
+
+    It is used only on the feed's event loop, and implements `ScanFilter`.
+    """
+
+    def __init__(self, spec: TailSpec, receiver: RecordReceiver) -> None:
+        self.spec = spec
+        self.receiver = receiver
+        self.order = TimestampMerger()
+        self.found = asyncio.Event()
+        """Wakes the delivery task when there are new matches or a partition has advanced."""
+        self._is_delivering = False
+        self.patience_s = SILENCE_TIMEOUT_S
+        """The time that records wait for a silent partition."""
+        self.budget = BandwidthLimiter(spec.bytes_per_s)
+        self.topic_id: bytes | None = None
+        self.cursors: dict[int, PartitionCursor] = {}
+        self.learner: PartitionerLearner | None = None
+        self.why_distrusted: str | None = None
+        """The reason why partition prediction was abandoned, or None."""
+        self.confirms_absence = False
+        """True if all partitions are read when the key is not found in its predicted partition."""
+        self.evidence = PartitionerEvidence()
+        self.state = TailState.STARTING
+        self.stopped: StopReason | None = None
+        self.sentence: str | None = None
+        self.error: AdapterError | None = None
+        """The error that failed the tail."""
+        self.generation = 0
+        """Incremented to invalidate in-flight work."""
+        self.filter_revision = 0
+        self.wake = asyncio.Event()
+        """Wakes the coordinator."""
+        self.is_dirty = True
+        """True if the state has changed since the last snapshot."""
+        self.seen = self.matched = self.lost = self.bytes = self.damaged = 0
+        self.has_undecoded = False
+        """True if the filter met a key or value that it could not decode."""
+        self._total_seen = 0
+        self._measured_bytes = self._measured_offsets = 0
+        self._byte_meter, self._record_meter = ThroughputMeter(), ThroughputMeter()
+        self._notes: list[str] = []
+
+    @property
+    def filter(self) -> Filter:
+        return self.spec.filter
+
+    @property
+    def has_predicted_partition(self) -> bool:
+        """Return whether only the predicted partition of the search key is being read."""
+        return self.evidence.partition is not None
+
+    @property
+    def is_guess_unconfirmed(self) -> bool:
+        """Return whether the skipped partitions will still be read unless the predicted partition has a match."""
+        if not (self.confirms_absence and self.has_predicted_partition) or self.matched or len(self.order):
+            return False
+        skipped = (cursor for cursor in self.cursors.values() if not cursor.is_read)
+        # Following from the end has nothing to catch up on, and is not worth the traffic of every partition.
+        return not self.spec.follows or any(not cursor.is_read_through for cursor in skipped)
+
+    def widen_after_miss(self) -> None:
+        """Read all partitions if the predicted partition has no match, since samples can miss a producer or an
+        expansion.
+        """
+        if self.is_guess_unconfirmed and all(
+            cursor.is_caught_up for cursor in self.cursors.values() if cursor.is_read
+        ):
+            self.disable_prediction(
+                f"no match in partition {self.evidence.partition}, where the key was expected"
+            )
+            self.select_partitions()
+
+    def claim_samples(self, records: int) -> int:
+        """Return how many keys of a batch to sample, which is 0 unless a partition is predicted."""
+        return (
+            self.learner.claim_samples(records)
+            if self.learner is not None and self.has_predicted_partition
+            else 0
+        )
+
+    def observe(self, partition: int, key: bytes | None) -> None:
+        """Pass a sampled key to the learner, and drop the predicted partition if the key contradicts it."""
+        if self.learner is None:
+            return
+        self.learner.observe(partition, key)
+        if self.has_predicted_partition and self.learner.is_contradicted:
+            self.update_evidence()
+            self.wake.set()
+        self.is_dirty = True
+
+    def update_evidence(self) -> None:
+        """Recompute which partition, if any, is predicted to hold the key that the filter searches for."""
+        self.is_dirty = True
+        key = self.filter.exact_key
+        if key is None or self.filter.partitions is not None:
+            self.evidence = PartitionerEvidence()
+            return
+        if self.learner is None:
+            self.evidence = PartitionerEvidence(why_all=self.why_distrusted)
+            return
+        evidence = self.learner.evidence(key)
+        if self.spec.reads_all_partitions:
+            reason = evidence.why_all if evidence.samples else None
+            evidence = replace(evidence, partition=None, why_all=reason or "all partitions were requested")
+        self.evidence = evidence
+
+    def disable_prediction(self, why: str) -> None:
+        """Stop predicting the key's partition, so that all partitions are read regardless of the samples."""
+        self.why_distrusted, self.learner = why, None
+        self.update_evidence()
+
+    def reset_counts(self, looked_through: int) -> None:
+        """Reset the counters after a change of filter or start. `looked_through` counts the refiltered records."""
+        self.seen, self.matched = looked_through, self.receiver.shown
+        self.filter_revision += 1
+        self.is_dirty = True
+
+    def reset_positions(self) -> None:
+        """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""
+        self.generation += 1
+        self.order.refilter(None)
+        self.stopped = self.sentence = self.error = None
+        self._notes = []
+        self.lost = 0
+        for cursor in self.cursors.values():
+            cursor.start = cursor.position = cursor.stop = None
+            cursor.last_epoch, cursor.is_added, cursor.is_out_of_range = -1, False, False
+            cursor.pending_from = None
+        self.wake.set()
+
+    @property
+    def offsets_read(self) -> int:
+        """Return the number of offsets read from the selected partitions since the start."""
+        cursors = (cursor for cursor in self.cursors.values() if cursor.is_read)
+        return sum((cursor.position or 0) - (cursor.start or 0) for cursor in cursors)
+
+    def rewind(self) -> None:
+        """Discard in-flight work and move every partition back to its start offset, for a new filter."""
+        self.generation += 1
+        self.order.refilter(None)
+        for cursor in self.cursors.values():
+            cursor.position, cursor.last_epoch, cursor.pending_from = cursor.start, -1, None
+        self.wake.set()
+
+    def clear_topic_state(self) -> None:
+        """Discard the topic ID, cursors and samples, because the topic may have been recreated."""
+        self.topic_id = self.learner = self.why_distrusted = None
+        self.cursors.clear()
+        self.update_evidence()
+
+    def reader(self, pool: BrokerPool, *, read_committed: bool) -> PartitionReader:
+        """Return a reader for auxiliary reads, initialized with the leaders that the tail knows."""
+        partitions = tuple(
+            Partition(index, cursor.leader, cursor.leader_epoch, (), (), (), -1)
+            for index, cursor in sorted(self.cursors.items())
+        )
+        topic = TopicDescription(self.spec.topic, self.topic_id, False, partitions)
+        return PartitionReader(
+            KafkaClient(pool), topic, read_committed=read_committed, max_throttle_s=BRIEF_THROTTLE_S
+        )
+
+    def select_partitions(self) -> None:
+        """Mark the partitions to read, according to the filter and the predicted partition."""
+        predicted = self.evidence.partition
+        for cursor in self.cursors.values():
+            cursor.is_read = self.filter.includes_partition(cursor.partition) and predicted in (
+                None,
+                cursor.partition,
+            )
+
+    def note(self, sentence: str) -> None:
+        """Add a note for the user, unless it repeats the previous note."""
+        if not self._notes or self._notes[-1] != sentence:
+            self._notes = [*self._notes[1 - _MAX_NOTES :], sentence]
+            self.is_dirty = True
+
+    def note_once(self, sentence: str) -> None:
+        """Add a note for the user, unless it is already in the list."""
+        if sentence not in self._notes:
+            self.note(sentence)
+
+    def wake_delivery(self) -> None:
+        """Wake the delivery task if records are waiting, because a partition has advanced."""
+        if len(self.order):
+            self.found.set()
+
+    def count_seen(self, records: int) -> None:
+        """Add to the number of records scanned."""
+        self.seen += records
+        self._total_seen += records
+        self.is_dirty = True
+
+    def count_bytes(self, count: int) -> None:
+        """Count the bytes of a response and deduct them from the bandwidth budget."""
+        self.bytes += count
+        self.budget.spend(count)
+        self.is_dirty = True
+
+    def measure_batches(self, batches: Sequence[RecordBatch]) -> None:
+        """Update the estimate of bytes per offset from consecutive fetched batches."""
+        if batches:
+            self._measured_bytes += batches[-1].end - batches[0].start
+            self._measured_offsets += batches[-1].last_offset + 1 - batches[0].base_offset
+
+    @property
+    def is_delivering(self) -> bool:
+        """Return whether matched records have yet to reach the receiver."""
+        return self._is_delivering or bool(len(self.order))
+
+    async def deliver(self, records: Sequence[Record]) -> None:
+        """Pass matched records to the receiver up to the record limit, and end the tail when the limit is reached."""
+        limit = self.spec.max_records
+        if limit is not None:
+            records = records[: max(0, limit - self.matched)]
+        self.matched += len(records)
+        self.is_dirty = True
+        if records:
+            self._is_delivering = True
+            await self.receiver.take(records)
+            self._is_delivering = False
+        if limit is not None and self.matched >= limit:
+            self.finish(
+                StopReason.MAX,
+                f"Stopped after {limit} matching records."
+                if limit != 1
+                else "Stopped after 1 matching record.",
+            )
+
+    def finish(self, reason: StopReason, sentence: str) -> None:
+        """Stop the tail with a reason and a message, unless it has already stopped."""
+        if self.stopped is None:
+            self.stopped, self.sentence = reason, sentence
+            self.generation += 1
+            self.is_dirty = True
+            self.wake.set()
+
+    def fail(self, error: AdapterError) -> None:
+        """Stop the tail because of an error."""
+        if self.stopped is None:
+            self.error = error
+        self.finish(StopReason.FAILED, str(error))
+
+    def counts(self) -> TailCounts:
+        """Return the current record and byte counts and rates."""
+        now = time.monotonic()
+        cursors = self.cursors.values()
+        return TailCounts(
+            seen=self.seen,
+            matched=self.matched,
+            shown=self.receiver.shown,
+            dropped=self.receiver.dropped,
+            behind=sum(cursor.behind for cursor in cursors),
+            held_back=sum(cursor.held_back for cursor in cursors),
+            lost=self.lost,
+            damaged=self.damaged,
+            bytes=self.bytes,
+            bytes_per_s=self._byte_meter.per_s(self.bytes, now),
+            records_per_s=self._record_meter.per_s(self._total_seen, now),
+        )
+
+    def sample_rates(self) -> bool:
+        """Sample the byte and record counters, and return whether the displayed rates need refreshing."""
+        now = time.monotonic()
+        before = self._byte_meter.per_s(self.bytes, now), self._record_meter.per_s(self._total_seen, now)
+        is_recorded = self._byte_meter.mark(self.bytes, now)
+        # Exclude the time for authentication and sampling, which would make a short search look slow.
+        if self._total_seen:
+            self._record_meter.mark(self._total_seen, now)
+        return is_recorded and any(before)
+
+    def view(self) -> TailSnapshot:
+        """Return an immutable snapshot of the tail's current state."""
+        now = asyncio.get_running_loop().time()
+        counts = self.counts()
+        return TailSnapshot(
+            spec=self.spec,
+            state=self.state,
+            counts=counts,
+            window=self.receiver.window(),
+            evidence=self.evidence,
+            places=tuple(cursor.snapshot(now) for _, cursor in sorted(self.cursors.items())),
+            progress=self._progress(counts.records_per_s),
+            notes=tuple(self._notes),
+            stopped=self.stopped,
+            sentence=self.sentence,
+            filter_revision=self.filter_revision,
+            is_read_through=self._is_read_through(),
+        )
+
+    def _is_read_through(self) -> bool:
+        """Return whether the search is conclusive: all initial records were scanned and no match can have been
+        missed.
+        """
+        is_first_match_pending = len(self.order) > 0 and not self.matched
+        selected = [cursor for cursor in self.cursors.values() if cursor.is_read]
+        if self.has_predicted_partition and not self.matched:
+            return False
+        if not selected or self.lost or self.damaged or self.has_undecoded or is_first_match_pending:
+            return False
+        return all(cursor.is_read_through for cursor in selected)
+
+    def _progress(self, records_per_s: float) -> TailProgress:
+        """Estimate the progress, total size and remaining time across the selected partitions."""
+        done = total = 0
+        for cursor in self.cursors.values():
+            end = cursor.stop if cursor.stop is not None else cursor.end
+            if (
+                cursor.is_read
+                and cursor.start is not None
+                and cursor.position is not None
+                and end is not None
+            ):
+                done += min(cursor.position, end) - cursor.start if end > cursor.start else 0
+                total += max(0, end - cursor.start)
+        size = None if total else 0
+        if self._measured_offsets > 0:
+            size = total * self._measured_bytes // self._measured_offsets
+        return TailProgress.at_pace(done, total, size, records_per_s, self.budget.bytes_per_s)

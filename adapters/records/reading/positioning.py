@@ -1,0 +1,205 @@
+"""Resolution of the start offset of each partition, and of its stop offset if the tail does not follow."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from typing import assert_never
+
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    NotSupportedError,
+    RequestError,
+    WrongClusterError,
+)
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor, format_partitions
+from ktui.adapters.records.tail_spec import Isolation
+from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
+
+_RETRY_BACKOFF_S = 0.2
+_NO_OFFSET = -1
+"""The offset that a broker returns if no record is at or after a timestamp."""
+_USE_OFFSET_HINT = "Start at an offset instead, e.g. -100, +5000 or earliest"
+
+PartitionEnds = Mapping[int, int | AdapterError]
+
+
+class NoTimestampsError(NotSupportedError):
+    """The records of a topic have no timestamps, so a tail cannot start at a time."""
+
+    def __init__(self, topic: str) -> None:
+        super().__init__(
+            f"The records in {topic} have no timestamps, because their message format is older than 0.10. "
+            f"{_USE_OFFSET_HINT}."
+        )
+
+
+async def assign_start_offsets(run: TailContext, lookup: TopicLookup) -> None:
+    """Look up and set the start offset of each partition that has a leader but no position.
+
+    Partitions that fail are retried later.
+    """
+    now = asyncio.get_running_loop().time()
+    cursors = [
+        cursor
+        for cursor in run.cursors.values()
+        if cursor.position is None and cursor.leader >= 0 and now >= cursor.not_before
+    ]
+    if not cursors:
+        return
+    generation, start = run.generation, run.spec.start
+    leaders = {cursor.partition: cursor.leader for cursor in cursors}
+    committed = run.spec.isolation is Isolation.READ_COMMITTED
+    # Before the first fetch, use the connections that fetches will need anyway.
+    lane = Lane.TAIL if len(cursors) == len(run.cursors) else Lane.READ
+    earliest, (watermarks, latest), since = await asyncio.gather(
+        lookup.offsets(leaders, OffsetSpec.EARLIEST, lane=lane),
+        _list_end_offsets(lookup, leaders, lane, reads_committed=committed),
+        _list_start_time_offsets(lookup, leaders, start, lane),
+    )
+    empty = [
+        partition
+        for partition, offset in since.items()
+        if offset == _NO_OFFSET and earliest.get(partition) != latest.get(partition)
+    ]
+    untimed = await _find_untimed_partitions(lookup, {partition: leaders[partition] for partition in empty})
+    if generation != run.generation:
+        return
+    if untimed:
+        run.note(
+            f"{format_partitions(untimed)}: the records have no timestamps, so they cannot be found by time. "
+            f"{_USE_OFFSET_HINT}."
+        )
+    for cursor in cursors:
+        _initialize_cursor(run, cursor, (earliest, watermarks, latest, since), start)
+    run.is_dirty = True
+
+
+async def reset_out_of_range(run: TailContext, lookup: TopicLookup) -> None:
+    """Move out-of-range partitions back into their logs, for example after retention or record deletion."""
+    cursors = [cursor for cursor in run.cursors.values() if cursor.is_out_of_range and cursor.leader >= 0]
+    if not cursors:
+        return
+    leaders = {cursor.partition: cursor.leader for cursor in cursors}
+    earliest, latest = await asyncio.gather(
+        lookup.offsets(leaders, OffsetSpec.EARLIEST), lookup.offsets(leaders, OffsetSpec.LATEST)
+    )
+    for cursor in cursors:
+        first, end = earliest.get(cursor.partition), latest.get(cursor.partition)
+        if isinstance(first, int) and isinstance(end, int) and cursor.position is not None:
+            _clamp_position(run, cursor, first, end)
+
+
+def _clamp_position(context: TailContext, cursor: PartitionCursor, first: int, end: int) -> None:
+    """Clamp a partition's position to its log, and report the deleted or truncated records."""
+    assert cursor.position is not None
+    before = cursor.position
+    cursor.is_out_of_range = False
+    cursor.mark_healthy()
+    if before < first:
+        skipped = first - before if cursor.stop is None else max(0, min(first, cursor.stop) - before)
+        context.lost += skipped
+        cursor.position = first
+        context.note(
+            f"Partition {cursor.partition}: {skipped:,} offsets starting at {before:,} were deleted before "
+            "they could be read."
+        )
+    elif before > end:
+        cursor.position, cursor.last_epoch = end, -1
+        context.note(
+            f"Partition {cursor.partition} was truncated to offset {end:,}, which removed records that were "
+            "already read."
+        )
+    context.is_dirty = True
+
+
+async def _list_end_offsets(
+    lookup: TopicLookup, leaders: Mapping[int, int], lane: Lane, *, reads_committed: bool
+) -> tuple[PartitionEnds, PartitionEnds]:
+    """Return the high watermarks and the readable end offsets.
+
+    The high watermarks are requested first, so that a record produced between the requests does not look held
+    back.
+    """
+    watermarks = await lookup.offsets(leaders, OffsetSpec.LATEST, lane=lane)
+    if not reads_committed:
+        return watermarks, watermarks
+    responsive = {
+        partition: leader
+        for partition, leader in leaders.items()
+        if isinstance(watermarks.get(partition), int)
+    }
+    return watermarks, await lookup.offsets(responsive, OffsetSpec.LATEST, reads_committed=True, lane=lane)
+
+
+async def _list_start_time_offsets(
+    lookup: TopicLookup, leaders: Mapping[int, int], start: Start, lane: Lane
+) -> PartitionEnds:
+    """Return the offsets for the start time, or an empty mapping if the tail does not start at a time."""
+    return await lookup.offsets(leaders, start.at_ms, lane=lane) if isinstance(start, Since) else {}
+
+
+async def _find_untimed_partitions(lookup: TopicLookup, leaders: Mapping[int, int]) -> list[int]:
+    """Return the partitions in which no record has a timestamp, by looking up timestamp 0."""
+    offsets = await lookup.offsets(leaders, 0) if leaders else {}
+    return sorted(partition for partition, offset in offsets.items() if offset == _NO_OFFSET)
+
+
+def _initialize_cursor(
+    context: TailContext,
+    cursor: PartitionCursor,
+    results: tuple[PartitionEnds, PartitionEnds, PartitionEnds, PartitionEnds],
+    start: Start,
+) -> None:
+    """Set a cursor's start, end and stop from the listed offsets, or record why the lookup failed."""
+    values = [result.get(cursor.partition) for result in results]
+    error = next((value for value in values if isinstance(value, AdapterError)), None)
+    if isinstance(error, AuthorizationError | WrongClusterError):
+        context.fail(error)
+        return
+    if isinstance(error, RequestError) and error.code == ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT:
+        context.fail(NoTimestampsError(context.spec.topic))
+        return
+    earliest, watermark, latest, since = (value if isinstance(value, int) else None for value in values)
+    if error is not None or earliest is None or watermark is None or latest is None:
+        cursor.needs_leader = True
+        cursor.mark_failed(
+            asyncio.get_running_loop().time(),
+            str(error or "the broker did not return its offsets"),
+            pause_s=_RETRY_BACKOFF_S,
+        )
+        return
+    cursor.mark_healthy()
+    cursor.log_start, cursor.end = earliest, latest
+    cursor.high_watermark = cursor.first_end = max(watermark, latest)
+    requested = (
+        earliest if cursor.is_added else _requested_offset(start, cursor.partition, earliest, latest, since)
+    )
+    cursor.start = cursor.position = min(max(requested, earliest), max(latest, earliest))
+    cursor.reaches_back = isinstance(start, LastRecords) and earliest < cursor.start < latest
+    cursor.stop = None if context.spec.follows else max(latest, cursor.start)
+
+
+def _requested_offset(start: Start, partition: int, earliest: int, latest: int, since: int | None) -> int:
+    """Return the offset that the start option selects in a partition, before it is clamped to the log."""
+    match start:
+        case Latest():
+            return latest
+        case Earliest():
+            return earliest
+        case LastRecords(count):
+            return latest - count
+        case Offset(offset):
+            return offset
+        case StartOffsets(by_partition):
+            return by_partition.get(partition, earliest)
+        case Since():
+            return latest if since is None or since < 0 else since
+        case _:
+            assert_never(start)

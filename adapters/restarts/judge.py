@@ -1,0 +1,138 @@
+"""Pure functions that derive the verdicts on stopping nodes from a cluster snapshot."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import replace
+from itertools import chain
+
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.restarts.majority import CONTROLLERS_UNKNOWN, ControllerQuorum, controller_quorum
+from ktui.adapters.restarts.model import NodeRole, Precondition, StopAssessment, StopVerdict, UnsafeReason
+from ktui.adapters.restarts.preconditions import ProbeResults, check_broker, check_cluster
+from ktui.adapters.restarts.survey import StopSurvey, merge_reasons, sort_by_severity
+
+
+def assess_stop(
+    snapshot: ClusterSnapshot,
+    nodes: Collection[int] | None = None,
+    *,
+    answering: Collection[int] | None = None,
+    margin: int = 0,
+    evidence: ProbeResults | None = None,
+) -> StopAssessment:
+    """Assess whether these nodes may be stopped together or, if `nodes` is None, whether each may be stopped alone.
+
+    `answering` are the brokers that respond now. `margin` is the number of in-sync replicas to keep above min
+    ISR, where a topic has enough. Without `answering` and `evidence`, the result is a preview from the
+    snapshot: its blocks are real, but a yes must be confirmed by a `StopCheck` before it is shown.
+    """
+    controllers = controller_quorum(snapshot)
+    known = node_ids(snapshot)
+    requested = known if nodes is None else frozenset(nodes)
+    stopped = _stopped_nodes(snapshot, controllers)
+    running = (requested & known) - stopped
+    stop_of = {node: running if nodes is not None else frozenset((node,)) for node in running}
+    verdicts = [
+        StopVerdict(node, _node_role(snapshot, controllers, node), is_away=True)
+        for node in requested & stopped
+    ]
+    # During a controller election, no node reports who the controllers are.
+    unknown_blocks = (controllers.general or CONTROLLERS_UNKNOWN,)
+    verdicts += [StopVerdict(node, NodeRole.CONTROLLER, unknown_blocks) for node in requested - known]
+    verdicts += _assess_running_nodes(snapshot, controllers, stop_of, answering, margin, evidence)
+    verdicts.sort(key=lambda verdict: (verdict.role is NodeRole.CONTROLLER, verdict.id))
+    return StopAssessment(tuple(verdicts), nodes is not None)
+
+
+def _assess_running_nodes(
+    snapshot: ClusterSnapshot,
+    controllers: ControllerQuorum,
+    stop_of: Mapping[int, frozenset[int]],
+    answering: Collection[int] | None,
+    margin: int,
+    evidence: ProbeResults | None,
+) -> Iterator[StopVerdict]:
+    """Yield a verdict for each running node by checking every precondition.
+
+    `stop_of` maps a node to all nodes that stop with it.
+    """
+    up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
+    responding = up if answering is None else up.intersection(answering)
+    survey = StopSurvey(stop_of, responding, margin)
+    survey.scan(snapshot.topics)
+    harms, has_lists = survey.reasons(), survey.has_replica_lists
+    cluster_checks = check_cluster(snapshot, controllers, responding, evidence)
+    for node, stop in stop_of.items():
+        checks, node_harms = dict(cluster_checks), list(harms.get(node, ()))
+        checked: set[Precondition] = set()
+        if snapshot.broker(node) is not None:
+            checks |= check_broker(
+                snapshot, node, up - responding - stop, evidence, has_replica_lists=has_lists
+            )
+            checked.add(Precondition.PARTITIONS)
+        is_voter = node in controllers.voters and controllers.leader is not None
+        if is_voter:
+            checked.add(Precondition.QUORUM)
+            if controllers.general is None and (lost := controllers.majority_loss(stop)) is not None:
+                node_harms.append(lost)
+        avoidable = (reason for reason, is_unavoidable in node_harms if not is_unavoidable)
+        yield StopVerdict(
+            node,
+            _node_role(snapshot, controllers, node),
+            sort_by_severity(chain(avoidable, *checks.values())),
+            sort_by_severity(reason for reason, is_unavoidable in node_harms if is_unavoidable),
+            snapshot.shares.get(node, EMPTY_SHARE).leaders,
+            survey.one_from_refusing[node],
+            survey.one_from_offline[node],
+            is_active=node == _active_controller_id(snapshot, controllers),
+            controllers_left=controllers.voter_counts_without(stop) if is_voter else None,
+            checked=frozenset((*checks, *checked)),
+        )
+
+
+def with_blocks(judgement: StopAssessment, blocks: Iterable[UnsafeReason]) -> StopAssessment:
+    """Return the assessment with these blocks added to every verdict."""
+    added = tuple(blocks)
+    verdicts = (
+        replace(verdict, blocks=merge_reasons((*verdict.blocks, *added))) for verdict in judgement.verdicts
+    )
+    return replace(judgement, verdicts=tuple(verdicts))
+
+
+def node_ids(snapshot: ClusterSnapshot) -> frozenset[int]:
+    """Return the IDs of all brokers and of the controllers that are currently known."""
+    return controller_quorum(snapshot).voters.union(broker.id for broker in snapshot.brokers)
+
+
+def combine_verdicts(together: StopAssessment) -> StopVerdict:
+    """Merge the verdicts of nodes that stop together into one, counting each partition once.
+
+    The result has the ID and role of the first node.
+    """
+    first = together.verdicts[0]
+    blocks = merge_reasons(reason for verdict in together.verdicts for reason in verdict.blocks)
+    warnings = merge_reasons(reason for verdict in together.verdicts for reason in verdict.warnings)
+    checked = frozenset(precondition for verdict in together.verdicts for precondition in verdict.checked)
+    return StopVerdict(first.id, first.role, blocks, warnings, checked=checked)
+
+
+def _stopped_nodes(snapshot: ClusterSnapshot, controllers: ControllerQuorum) -> frozenset[int]:
+    """Return the nodes that are down in every role. A combined node still votes while its broker recovers its logs."""
+    dedicated = (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
+    missing = (broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
+    return dedicated.union(filter(controllers.is_down, missing))
+
+
+def _active_controller_id(snapshot: ClusterSnapshot, controllers: ControllerQuorum) -> int | None:
+    if snapshot.mode is Mode.ZOOKEEPER and snapshot.controller is not None:
+        return snapshot.controller.id
+    return controllers.leader
+
+
+def _node_role(snapshot: ClusterSnapshot, controllers: ControllerQuorum, node: int) -> NodeRole:
+    """Return whether a node is a broker, a controller or both."""
+    if node not in controllers.voters:
+        return NodeRole.BROKER
+    return NodeRole.CONTROLLER if snapshot.broker(node) is None else NodeRole.BOTH

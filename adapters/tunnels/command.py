@@ -1,0 +1,62 @@
+"""The tunnel for `--via 'COMMAND {host} {port}'`: any command that relays a connection over standard input and
+output.
+"""
+
+from __future__ import annotations
+
+import shlex
+import socket
+from functools import partial
+from pathlib import Path
+from typing import Final
+
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.tunnels.redaction import redact_url_credentials
+from ktui.adapters.tunnels.relay_process import start_relay
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
+
+HOST: Final = "{host}"
+PORT: Final = "{port}"
+
+
+class CommandTunnel(Tunnel):
+    """A tunnel that runs one process per connection. Arguments are passed directly, without a shell."""
+
+    def __init__(self, command: str) -> None:
+        """Parse the command. Raises ConfigError if it cannot be split or lacks `{host}` or `{port}`."""
+        try:
+            self._argv = shlex.split(command)
+        except ValueError as error:
+            raise ConfigError(f"--via: {str(error).lower()} in the command") from None
+        if not all(any(part in argument for argument in self._argv[1:]) for part in (HOST, PORT)):
+            raise ConfigError(
+                "--via: expected ssh:HOST, socks5://HOST:PORT, http://HOST:PORT, or a command that contains "
+                "{host} and {port}"
+            )
+        super().__init__(Path(self._argv[0]).name, redact_url_credentials(command))
+        self._exit_reasons: dict[Address, str] = {}
+        """The failure of the last process for each address. There is no entry after a clean exit."""
+
+    def _open(self, address: Address, timeout_s: float) -> socket.socket:
+        """Start the command for an address, and return the socket connected to it."""
+        argv = [
+            argument.replace(HOST, address.host).replace(PORT, str(address.port)) for argument in self._argv
+        ]
+        try:
+            return start_relay(argv, partial(self._record_exit, address))
+        except (OSError, ValueError) as error:
+            reason = getattr(error, "strerror", None) or str(error)
+            raise TunnelError(f"{self.label} cannot be started: {reason}") from None
+
+    def _record_exit(self, address: Address, code: int, stderr_line: str) -> None:
+        """Record why the process for an address failed, or clear the record if it exited cleanly."""
+        if code == 0:  # The server closed the connection. The protocol layer decides what that means.
+            self._exit_reasons.pop(address, None)
+            return
+        outcome = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
+        self._exit_reasons[address] = f"{self.label} {outcome}" + (f": {stderr_line}" if stderr_line else "")
+
+    def disconnect_reason(self, address: Address) -> str | None:
+        """Return how the last process for this address failed, or None if it did not."""
+        return self._exit_reasons.get(address)

@@ -1,0 +1,387 @@
+"""Which dead letters are sent, to which topic and partition, and what the plan says about it."""
+
+from __future__ import annotations
+
+import json
+import os
+import struct
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+from zlib import crc32
+
+import pytest
+
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.dead_letters.selection import SendBack
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import AuthorizationError, NothingToDoError, RequestError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dead_letters.journal import journal_path
+from tests.adapters.changes import little_letters
+from tests.adapters.changes.dead_letters.test_send_back import ALL, Stage
+from tests.adapters.changes.dead_letters.test_targets import java
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_letters import DLQ, NOW_MS, with_letters
+from tests.adapters.dead_letters.test_journal import FORMAT_1
+from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, spring_headers
+
+KEYS = [b"c%d" % number for number in range(40)]
+
+
+@pytest.fixture
+def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
+    """An empty dead-letter topic, `orders` with two partitions, and `payments`."""
+    monkeypatch.setattr(os, "fsync", lambda handle: None)
+    little = with_letters(FakeAdmin(), 0)
+    little.make("payments")
+    return Stage(little, tmp_path, monkeypatch, ConnectionConfig())
+
+
+def spring(topic: str, partition: int = 0, offset: int = 0, prefix: str = "kafka_dlt-") -> Headers:
+    return spring_headers(topic, partition, offset, "X", "no", prefix)
+
+
+def pointer(topic: str) -> Headers:
+    """Return the headers of a share group's dead letter, which has no key and no value."""
+    return [
+        ("__dlq.errors.topic", topic.encode()),
+        ("__dlq.errors.partition", b"0"),
+        ("__dlq.errors.offset", b"0"),
+    ]
+
+
+def plan_text(stage: Stage, **given: Any) -> str:
+    plan = stage.plan(**given)
+    return "\n".join((*plan.facts, *plan.warnings))
+
+
+def fail(stage: Stage, count: int) -> None:
+    for number in range(count):
+        stage.little.fail(number)
+
+
+def fill(stage: Stage, count: int, keys: list[bytes], place: Callable[[bytes], int]) -> None:
+    stage.little.make("orders", count)
+    for key in keys:
+        stage.little.put(("orders", place(key)), key, b"old")
+
+
+def sent_partitions(stage: Stage) -> dict[bytes, int]:
+    logs = stage.little.logs
+    return {
+        record.key: partition
+        for (topic, partition), log in logs.items()
+        for batch in log
+        for record in little_letters.DefaultRecordBatch(batch.data)
+        if topic == "orders" and record.value == b"again"
+    }
+
+
+# The target topic
+
+
+@pytest.mark.parametrize(
+    "inherited", [spring("orders", prefix="kafka_"), spring("orders"), spring("orders")[4:5]]
+)
+def test_an_inherited_header_does_not_choose_the_target(stage: Stage, inherited: Headers) -> None:
+    stage.little.put(("orders", 0), b"k", b"the order")
+    stage.little.put((DLQ, 0), b"k", b"the payment", (*inherited, *spring("payments")))
+    with pytest.raises(RequestError, match=r"several source topics \(orders, payments\).*--to"):
+        stage.plan()
+    assert stage.send(to="payments").is_done
+    assert (stage.seen, len(stage.little.read("payments"))) == ([b"the order"], 1)
+
+
+def test_a_record_that_failed_twice_returns_to_the_topic_that_has_its_original(stage: Stage) -> None:
+    stage.little.put(("orders", 0), b"k", b"v")
+    stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring("payments")))
+    assert stage.send().is_done
+    assert stage.seen == [b"v", b"v"]
+
+
+def test_with_to_the_partition_comes_from_the_headers_that_name_that_topic(stage: Stage) -> None:
+    for number, key in enumerate(KEYS[:8]):
+        stage.little.put((DLQ, 0), key, b"again", (*spring("payments"), *spring("orders", 1, number)))
+    stage.send(to="orders")
+    assert set(sent_partitions(stage).values()) == {1}
+
+
+@pytest.mark.parametrize("to", [None, "orders"])
+def test_the_masks_of_every_named_source_topic_are_checked(stage: Stage, to: str | None) -> None:
+    stage.target = ConnectionConfig(mask_rules=(MaskRule("payments", ".card"),))
+    stage.little.put(("orders", 0), b"k", b"v")
+    stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring("payments")))
+    with pytest.raises(RequestError, match="payments has a mask that orders lacks"):
+        stage.plan(to=to)
+
+
+def test_the_only_header_of_a_spring_retry_topic_needs_confirmation(stage: Stage) -> None:
+    """Spring does not add a second source header there, so an inherited one looks like its own."""
+    stage.little.put(("payments", 0), b"k", b"the original")
+    stage.little.put((DLQ, 0), b"k", b"another record", spring("payments", prefix="kafka_"))
+    with pytest.raises(RequestError, match="header that names payments may be inherited"):
+        stage.plan()
+    stage.little.put((DLQ, 0), b"k", b"the original", spring("payments", prefix="kafka_"))
+    stage.little.put((DLQ, 0), b"k", b"confirmed by the topic's name", spring("orders", prefix="kafka_"))
+    assert stage.plan().request.startswith("Produce 2 ")
+
+
+@pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_"])
+def test_a_record_from_the_sources_retry_topics_returns_after_its_original_expired(
+    stage: Stage, prefix: str
+) -> None:
+    topics = ("orders", "orders-retry", "orders-retry-1000")
+    stage.little.put((DLQ, 0), b"k", b"v", [one for topic in topics for one in spring(topic, prefix=prefix)])
+    assert stage.send().is_done
+    assert stage.seen == [b"v"]
+
+
+@pytest.mark.parametrize("second", ["payments-retry", "orders-retrying", "orders-retry-billing"])
+def test_other_topics_do_not_count_as_the_sources_retry_topics(stage: Stage, second: str) -> None:
+    stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring(second)))
+    with pytest.raises(RequestError, match="several source topics"):
+        stage.plan()
+
+
+def test_to_does_not_let_an_inherited_header_lift_the_dead_letter_topics_mask(stage: Stage) -> None:
+    stage.target = ConnectionConfig(mask_rules=(MaskRule(DLQ, ".card"),))
+    stage.little.put((DLQ, 0), b"k", b"v", spring("payments", prefix="kafka_"))
+    with pytest.raises(RequestError, match=f"{DLQ} has a mask that payments lacks"):
+        stage.plan(to="payments")
+    stage.little.put(("payments", 0), b"k", b"v")
+    assert stage.send(to="payments").is_done
+
+
+@pytest.mark.parametrize("to", [None, "orders"])
+def test_a_copied_payload_keeps_the_mask_that_its_own_headers_give_it(stage: Stage, to: str | None) -> None:
+    """The original is itself a dead letter, and sending it removes the header that masks it."""
+    stage.target = ConnectionConfig(mask_rules=(MaskRule("payments", ".card"),))
+    stage.little.make("failures")
+    stage.little.put(("failures", 0), b"k", b'{"card": "4111"}', spring("payments"))
+    stage.little.put((DLQ, 0), None, None, pointer("failures"))
+    with pytest.raises(RequestError, match="payments has a mask that"):
+        stage.plan(to=to)
+
+
+def test_a_target_that_begins_with_an_underscore_must_be_named(stage: Stage) -> None:
+    stage.little.make("_schemas")
+    stage.little.put((DLQ, 0), b"k", b"v", spring("_schemas"))
+    with pytest.raises(RequestError, match="_schemas looks like an internal topic"):
+        stage.plan()
+    assert stage.send(to="_schemas").is_done
+
+
+def test_a_target_without_describe_does_not_block_the_others(stage: Stage) -> None:
+    admin = stage.little.admin
+    describe = admin.topic
+
+    async def deny(name: str) -> Any:
+        if name == "payments":
+            raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied")
+        return await describe(name)
+
+    stage.patch.setattr(admin, "topic", deny)
+    stage.little.put((DLQ, 0), b"k", b"v", spring("payments"))
+    fail(stage, 6)
+    assert "not authorized: requires Describe on topic payments" in plan_text(stage)
+    stage.send()
+    assert stage.seen == ALL
+
+
+def test_a_target_without_write_does_not_block_the_others(stage: Stage) -> None:
+    stage.little.admin.granted[SubjectKind.TOPIC, "payments"] = frozenset({AclOperation.DESCRIBE})
+    stage.little.put((DLQ, 0), b"k", b"v", spring("payments"))
+    assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PERMISSION]
+    fail(stage, 6)
+    assert "not authorized: requires Write on topic payments" in plan_text(stage)
+    stage.send()
+    assert stage.seen == ALL
+
+
+def test_an_overlong_topic_name_is_shortened(stage: Stage) -> None:
+    fail(stage, 1)
+    stage.little.put((DLQ, 0), b"k", b"v", spring("x" * 40_000))
+    assert len(plan_text(stage)) < 2_000
+
+
+# The payload
+
+
+def test_a_record_written_seconds_after_the_dead_letter_is_not_its_original(stage: Stage) -> None:
+    stage.little.put((DLQ, 0), None, None, pointer("orders"))
+    stage.patch.setattr(little_letters, "NOW_MS", NOW_MS + 3_000)
+    stage.little.put(("orders", 0), b"k", b"written after the topic was recreated")
+    with pytest.raises(RequestError, match="is newer than the dead letter"):
+        stage.plan()
+
+
+def test_plan_and_audit_name_the_topic_that_payloads_are_copied_from(stage: Stage) -> None:
+    stage.little.put(("payments", 0), b"k", b"confidential")
+    stage.little.put((DLQ, 0), None, None, pointer("payments"))
+    assert "1 dead letter will be copied from payments" in plan_text(stage, to="orders")
+    stage.send(to="orders")
+    intent = json.loads((stage.folder / "audit").read_text().splitlines()[0])
+    assert intent["parameters"]["payloads_from"] == {"payments": 1}
+
+
+def test_an_inherited_header_does_not_choose_the_payload(stage: Stage) -> None:
+    stage.little.put(("payments", 0), b"k", b"confidential")
+    stage.little.put((DLQ, 0), None, None, (*spring("payments"), *pointer("orders")))
+    with pytest.raises(RequestError, match="several source topics"):
+        stage.plan(to="orders")
+
+
+def test_the_plan_reports_differences_and_the_dead_letter_is_sent_unchanged(stage: Stage) -> None:
+    order = b'{"id":7}'
+    for offset, (value, kind) in enumerate(((order, b"Order"), (b'"eyJpZCI6N30="', b"[B"), (order, b"[B"))):
+        stage.little.put(("orders", 0), b"k", order, [("__TypeId__", b"Order")])
+        stage.little.put((DLQ, 0), b"k", value, (("__TypeId__", kind), *spring("orders", 0, offset)))
+    stage.little.put((DLQ, 0), b"k", order, spring("orders", 1, 0))
+    text = plan_text(stage)
+    assert "2 dead letters differ from the original records (value: 1, headers: 2; for example 0:1)" in text
+    assert "1 dead letter could not be compared" in text
+    assert "differ" not in plan_text(stage, only=(0, 0))
+    stage.send(only=(0, 1))
+    assert stage.little.read("orders")[-1].value == b'"eyJpZCI6N30="'
+
+
+def test_an_unreadable_original_does_not_fail_the_plan(stage: Stage) -> None:
+    fail(stage, 6)
+    stage.little.admin.put("orders", ((1,), (2,)), topic_id=stage.little.admin.topics["orders"].id)
+    stage.little.admin.dead.add(2)
+    assert "6 dead letters could not be compared" in plan_text(stage)
+
+
+@pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_", "x-"])
+def test_keep_timestamp_uses_the_timestamp_in_springs_header(stage: Stage, prefix: str) -> None:
+    earlier, name = NOW_MS - 5 * 3_600_000, f"{prefix}original-timestamp"
+    headers = dict(spring("orders", prefix=prefix)) | {name: struct.pack(">q", earlier)}
+    stage.little.put((DLQ, 0), b"k", b"v", list(headers.items()))
+    stage.send(keeps_timestamp=True)
+    assert [record.timestamp for record in stage.little.read("orders")] == [earlier]
+
+
+def test_keep_timestamp_uses_an_identical_original_where_no_header_has_it(stage: Stage) -> None:
+    stage.little.put(("orders", 0), b"k", b"v")
+    stage.patch.setattr(little_letters, "NOW_MS", NOW_MS + 60_000)
+    stage.little.put((DLQ, 0), b"k", b"v", quarkus_headers("orders", 0, 0, "X", "no"))
+    stage.send(keeps_timestamp=True)
+    assert [record.timestamp for record in stage.little.read("orders")] == [NOW_MS, NOW_MS]
+
+
+# The partition
+
+
+def test_letters_keep_their_partitions_in_a_topic_that_never_grew(stage: Stage) -> None:
+    fill(stage, 12, KEYS, lambda key: java(key) % 12)
+    expected = {key: crc32(key) % 12 for key in (b"import-%d" % number for number in range(30))}
+    for key, partition in expected.items():
+        stage.little.put((DLQ, 0), key, b"again", spring("orders", partition, 999))
+    assert "will keep the original partition" in plan_text(stage)
+    stage.send()
+    assert sent_partitions(stage) == expected
+
+
+def test_letters_move_if_one_earlier_partition_count_explains_them_all(stage: Stage) -> None:
+    fill(stage, 12, KEYS, lambda key: crc32(key) % 12)
+    for key in KEYS:
+        stage.little.put((DLQ, 0), key, b"again", spring("orders", crc32(key) % 5, 999))
+    assert "orders appears to have grown from 5 to 12 partitions" in plan_text(stage)
+    stage.send()
+    assert sent_partitions(stage) == {key: crc32(key) % 12 for key in KEYS}
+
+
+def test_a_few_keys_rule_out_murmur2_and_the_plan_reports_a_guess(stage: Stage) -> None:
+    keys = [b"tenant-%d" % number for number in range(12)]
+    fill(stage, 3, keys[:8], lambda key: crc32(key) % 3)
+    for key in keys:
+        stage.little.put((DLQ, 0), key, b"again")
+    assert "ktui guessed the partition for 4 dead letters using crc32" in plan_text(stage, to="orders")
+    stage.send(to="orders")
+    assert sent_partitions(stage) == {key: crc32(key) % 3 for key in keys}
+
+
+def test_no_partitioner_is_used_against_the_samples_unless_it_is_named(stage: Stage) -> None:
+    fill(stage, 12, KEYS, lambda key: KEYS.index(key) % 12)
+    for key in (KEYS[7], b"new"):
+        stage.little.put((DLQ, 0), key, b"again")
+    assert "no known partitioner matches the keys in orders" in plan_text(stage, to="orders")
+    stage.send(to="orders")
+    assert sent_partitions(stage) == {KEYS[7]: 7}
+    stage.send(to="orders", partitioner="crc32")
+    assert sent_partitions(stage) == {KEYS[7]: 7, b"new": crc32(b"new") % 12}
+
+
+def test_a_resumed_run_keeps_the_partitioner_of_the_records_already_sent(stage: Stage) -> None:
+    stage.little.make("orders", 3)
+    for key in KEYS:
+        stage.little.put((DLQ, 0), key, b"again")
+    stage.send(to="orders", partitioner="crc32", first=30)
+    stage.send(to="orders")
+    assert sent_partitions(stage) == {key: crc32(key) % 3 for key in KEYS}
+
+
+# What was sent before
+
+
+def test_letters_sent_to_another_topic_can_be_resent_once(stage: Stage) -> None:
+    fail(stage, 6)
+    stage.send(to="payments")
+    with pytest.raises(NothingToDoError, match=r"6 dead letters were already sent to payments.*--resend"):
+        stage.plan()
+    first, second = stage.plan(resends=True, first=4), stage.plan(resends=True)
+    assert "--resend" in operation_for(first.change).command_args(first.change)
+    for plan in (first, second):
+        assert stage.apply(plan).is_done
+    assert stage.seen == ALL
+    with pytest.raises(NothingToDoError, match="6 dead letters were already sent to orders"):
+        stage.plan(resends=True)
+
+
+def test_one_chosen_letter_can_be_resent_to_the_same_topic(stage: Stage) -> None:
+    fail(stage, 2)
+    stage.send()
+    assert "1 dead letter was already sent to orders and will be resent" in plan_text(
+        stage, only=(0, 1), resends=True
+    )
+    stage.send(only=(0, 1), resends=True)
+    assert stage.seen == [b"v0", b"v1", b"v1"]
+
+
+def test_a_format_1_journal_still_prevents_duplicates(stage: Stage) -> None:
+    fail(stage, 6)
+    admin = stage.little.admin
+    path = journal_path(stage.folder, admin.cluster_id, DLQ, admin.topics[DLQ].id)
+    path.parent.mkdir()
+    path.write_bytes(FORMAT_1.read_bytes())
+    assert "3 dead letters were already sent (target topic not recorded)" in plan_text(stage, to="payments")
+    stage.send()
+    assert stage.seen == ALL[3:]
+    with pytest.raises(NothingToDoError):
+        stage.plan()
+    with pytest.raises(
+        NothingToDoError, match="--resend also sends the 3 dead letters with no recorded target"
+    ):
+        stage.plan(to="payments")
+
+
+# Causes
+
+
+def test_a_root_cause_selects_its_letters_and_the_outer_id_selects_all(stage: Stage) -> None:
+    for number, root in enumerate(("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid: negative")):
+        headers = dict(connect_headers("orders", 0, number, "X", "no customer c42"))
+        headers["__connect.errors.exception.stacktrace"] = f"X: no\n\tat a\nCaused by: {root}\n".encode()
+        stage.little.put((DLQ, 0), b"k", ALL[number], list(headers.items()))
+    change = stage.plan(causes=("3efe96c7",)).change
+    assert isinstance(change, SendBack)
+    assert change.choice is not None
+    (timeout, two), (_, one) = change.choice.causes.most_common()
+    assert (two, one) == (2, 1)
+    assert "Cause ID 3efe96c7 matches 2 causes" in plan_text(stage, causes=("3efe96c7",))
+    stage.send(causes=(timeout.id,))
+    assert stage.seen == ALL[:2]

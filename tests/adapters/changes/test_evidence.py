@@ -1,0 +1,71 @@
+"""What is told at the end of a change: done only where the server shows what was asked for."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, evaluate_evidence
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.common.errors import NoResponseError, UnknownOutcomeError
+from tests.adapters.changes.fake_admin import FakeAdmin
+
+LOST = "The connection was lost."
+
+
+async def end(lost: str | None, *told: int | None) -> ChangeOutcome:
+    """Of a change to 5, while the server tells these values one after the other; None: it fails."""
+    left = list(told)
+
+    async def read() -> int:
+        now = left.pop(0) if len(left) > 1 else left[0]
+        if now is None:
+            raise NoResponseError("nobody is there")
+        return now
+
+    context = ApplyContext(FakeAdmin(), WaitPolicy(0.03, 0.001), 1.0, lambda progress: None)
+    is_seen = await context.wait_for_proof(Proof(5, read))
+    return evaluate_evidence(
+        ChangeEvidence(lost, is_seen, done="It is 5.", unknown="Is it?", unseen="Not yet.")
+    )
+
+
+async def test_what_was_asked_for_is_waited_for() -> None:
+    assert await end(None, 1, None, 5) == ChangeOutcome(OutcomeState.DONE, "It is 5.")
+    assert await end(LOST, None, 1, 5) == ChangeOutcome(OutcomeState.DONE, "It is 5.", notes=(LOST,))
+
+
+@pytest.mark.parametrize("told", [1, None])
+async def test_anything_else_is_no_proof(told: int | None) -> None:
+    assert await end(None, told) == ChangeOutcome(OutcomeState.INCOMPLETE, "Not yet.")
+    with pytest.raises(UnknownOutcomeError, match=r"The connection was lost\. Is it\?"):
+        await end(LOST, told)
+
+
+@pytest.mark.parametrize("is_seen", [True, False])
+def test_what_lacks_a_part_is_neither_done_nor_queued(is_seen: bool) -> None:
+    evidence = ChangeEvidence(
+        None, is_seen, pending=OutcomeState.QUEUED, is_whole=False, notes=("One was refused.",)
+    )
+    outcome = evaluate_evidence(evidence)
+    assert (outcome.state, outcome.notes) == (OutcomeState.INCOMPLETE, ("One was refused.",))
+
+
+def test_notes_are_told_also_when_the_end_is_not_known() -> None:
+    with pytest.raises(UnknownOutcomeError, match=r"lost\. Is it\? The throttle stays on\.$"):
+        evaluate_evidence(ChangeEvidence(LOST, False, unknown="Is it?", notes=("The throttle stays on.",)))
+
+
+async def test_the_last_look_is_given_when_the_time_is_up() -> None:
+    seen: list[int] = []
+
+    async def look() -> int:
+        seen.append(len(seen))
+        await asyncio.sleep(0)
+        return seen[-1]
+
+    assert await WaitPolicy(10.0, 0.0).poll_until(look, lambda number: number == 3) == 3
+    assert await WaitPolicy(0.0, 0.0).poll_until(look, lambda number: False) == 4

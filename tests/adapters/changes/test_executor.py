@@ -1,0 +1,412 @@
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.change import ConfirmKind
+from ktui.adapters.changes.executor import ChangePaths
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, TopicImpact
+from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
+from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
+    AuthorizationError,
+    ConfigError,
+    ConnectionLostError,
+    GuardError,
+    RequestError,
+    UnknownOutcomeError,
+)
+from tests.adapters.changes.audit_lines import Make, audit_lines, phases
+from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
+from tests.tui.builders import topic
+
+
+def impact_of(plan: ChangePlan) -> TopicImpact:
+    assert plan.impact is not None
+    return plan.impact
+
+
+async def test_a_plan_says_everything_and_sends_nothing(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    target = ConnectionConfig(
+        bootstrap_servers=(Address("one", 9092),), command_config="my client.properties"
+    )
+    plan = await operator_of(target).plan(CreateTopic("orders", 6, 2, {"retention.ms": "1000"}))
+    assert plan.request == "CreateTopics: orders, partitions 6, replication factor 2, retention.ms=1000"
+    assert plan.receiver == "broker 1 (one:9092)"
+    assert plan.command == (
+        "ktui topic create orders --partitions 6 --replication-factor 2 --config retention.ms=1000 "
+        "--bootstrap-server one:9092 --command-config 'my client.properties'"
+    )
+    assert plan.kafka_command == (
+        "kafka-topics.sh --bootstrap-server one:9092 --command-config 'my client.properties' --create "
+        "--topic orders --partitions 6 --replication-factor 2 --config retention.ms=1000"
+    )
+    assert "ktui topic delete orders --confirm orders" in plan.undo
+    assert (impact_of(plan).partitions, impact_of(plan).replication_factor, impact_of(plan).min_isr) == (
+        6,
+        2,
+        2,
+    )
+    assert any("equals the replication factor" in warning for warning in plan.warnings)
+    assert plan.refusals == ()
+    assert plan.confirmation.kind is ConfirmKind.NONE
+    assert admin.sent == []
+    assert audit_lines(paths) == []
+
+
+async def test_defaults_are_named_as_such(admin: FakeAdmin, operator_of: Make) -> None:
+    plan = await operator_of().plan(CreateTopic("orders"))
+    assert plan.request == (
+        "CreateTopics: orders, partitions from the cluster default (1), replication factor from the cluster "
+        "default (3)"
+    )
+    admin.broker_defaults = TopicDefaults()
+    plan = await operator_of().plan(CreateTopic("orders"))
+    assert plan.request.endswith("replication factor from the cluster default")
+
+
+async def test_created_and_watched_until_every_partition_has_a_leader(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 2, 3))
+    admin.on_change = lambda: asyncio.get_running_loop().call_later(
+        0.02, admin.put, "orders", ((1, 2, 3), (2, 3, 1))
+    )
+    admin.takes_effect = False
+    stages: list[ChangeStage] = []
+    outcome = await operator.apply(plan, report=lambda progress: stages.append(progress.stage))
+    assert outcome.is_done
+    assert outcome.sentence == "Created orders: 2 partitions, replication factor 3."
+    assert stages == [ChangeStage.CHECKING, ChangeStage.SENT, ChangeStage.WAITING]
+    assert phases(paths) == [("intent", None), ("result", "done")]
+
+
+async def test_the_intent_is_on_disk_before_the_request(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 1, 1))
+    seen: list[list[tuple[object, object]]] = []
+    admin.on_change = lambda: seen.append(phases(paths))
+    await operator.apply(plan)
+    assert seen == [[("intent", None)]]
+
+
+async def test_partitions_without_a_leader_are_not_done(admin: FakeAdmin, operator_of: Make) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 2, 1))
+    admin.takes_effect = False
+    del admin.brokers[3]
+    admin.on_change = lambda: admin.put("orders", ((1,), (3,)), leaderless=(1,))
+    outcome = await operator.apply(plan)
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert "partition 1 has no leader (broker 3 is down)" in outcome.sentence
+
+
+async def test_created_without_the_right_to_look(admin: FakeAdmin, operator_of: Make) -> None:
+    operator = operator_of()
+    admin.look_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
+    plan = await operator.plan(CreateTopic("orders", 2, 1))
+    outcome = await operator.apply(plan)
+    assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Created orders.")
+    assert "requires Describe" in outcome.notes[0]
+    admin.error = ConnectionLostError("it broke")
+    with pytest.raises(
+        UnknownOutcomeError,
+        match="unknown whether orders was created: you are not authorized to describe the topic",
+    ):
+        await operator.apply(plan)
+
+
+async def test_a_broker_that_lags_behind_is_waited_for(admin: FakeAdmin, operator_of: Make) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 1, 1))
+    admin.other_views = [None]
+    assert "not all brokers" in (await operator.apply(plan)).sentence
+    plan = await operator.plan(DeleteTopic("orders"))
+    admin.other_views = [admin.topics["orders"]]
+    outcome = await operator.apply(plan, typed="orders")
+    assert outcome.state is OutcomeState.QUEUED
+    assert "some brokers still report it" in outcome.sentence
+
+
+async def test_bad_values_and_taken_names_are_refused_before_anything(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    operator = operator_of()
+    with pytest.raises(ConfigError):
+        await operator.plan(CreateTopic("a b"))
+    admin.put("orders", ((1,),))
+    with pytest.raises(RequestError, match="already exists") as caught:
+        await operator.plan(CreateTopic("orders"))
+    assert caught.value.code == 36
+    operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("a.b")]))
+    with pytest.raises(RequestError, match=r"collides with existing topic a\.b"):
+        await operator.plan(CreateTopic("a_b"))
+    assert admin.sent == []
+
+
+async def test_zookeeper_mode_would_take_brokers_that_do_not_exist(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    spec = CreateTopic("orders", assignment=((1, 77),))
+    plan = await operator_of().plan(spec)
+    assert any("broker 77 is not" in warning for warning in plan.warnings)
+    admin.mode = Mode.ZOOKEEPER
+    with pytest.raises(RequestError, match="broker 77 is not"):
+        await operator_of().plan(spec)
+
+
+async def test_a_name_taken_between_plan_and_apply(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 1, 1))
+    admin.put("orders", ((1,),), topic_id=SECOND_ID)
+    with pytest.raises(RequestError, match="already exists"):
+        await operator.apply(plan)
+    assert admin.sent == []
+
+
+@pytest.mark.parametrize(
+    ("answer", "part"),
+    [
+        (
+            ChangeResult(17, "Topic name is bad"),
+            "rejected the topic name orders: Topic name",
+        ),
+        (ChangeResult(29), "requires Create"),
+        (ChangeResult(31), "requires Create"),
+        (ChangeResult(36), "already exists"),
+        (
+            ChangeResult(36, "Topic 'x' is marked for deletion."),
+            "still being deleted",
+        ),
+        (ChangeResult(37), "number of partitions"),
+        (
+            ChangeResult(38, "only 3 brokers"),
+            "factor 5 is invalid: only 3 brokers.",
+        ),
+        (ChangeResult(39), "replica assignment"),
+        (
+            ChangeResult(40, "Unknown topic config name: x"),
+            "invalid: Unknown topic config name: x.",
+        ),
+        (ChangeResult(41), "controller is changing"),
+        (ChangeResult(44, "too many"), "the request violates a cluster policy: too many."),
+        (ChangeResult(89, throttled_s=7.0), "controller mutation quota"),
+        (ChangeResult(9999), "error 9999"),
+    ],
+)
+async def test_each_refusal_of_a_creation_is_its_own_sentence(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
+) -> None:
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 1, 5))
+    admin.answer = answer
+    with pytest.raises(RequestError) as dry:
+        await operator.validate(CreateTopic("orders", 1, 5))
+    with pytest.raises(RequestError) as caught:
+        await operator.apply(plan)
+    assert part in str(caught.value)
+    assert str(caught.value) == str(dry.value)
+    assert "\n" not in str(caught.value)
+    assert isinstance(caught.value, AuthorizationError) == (answer.code in (29, 31))
+    assert phases(paths) == [("intent", None), ("result", "refused")]
+
+
+async def test_a_dry_run_changes_nothing_and_tells_what_would_be(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    admin.answer = ChangeResult(partitions=6, replication_factor=3)
+    answer = await operator_of(ConnectionConfig(is_read_only=True)).validate(CreateTopic("orders"))
+    assert (answer.partitions, answer.replication_factor) == (6, 3)
+    assert admin.sent == []
+    assert audit_lines(paths) == []
+
+
+@pytest.mark.parametrize(
+    ("target", "typed", "guard"),
+    [
+        (ConnectionConfig(is_read_only=True), "orders", GuardName.READ_ONLY),
+        (ConnectionConfig(expect_cluster_id="other"), "orders", GuardName.CLUSTER),
+        (ConnectionConfig(protected_topics=("ord*",)), "orders", GuardName.PROTECTED),
+        (ConnectionConfig(), "order", GuardName.NAME),
+        (ConnectionConfig(), None, GuardName.NAME),
+    ],
+)
+async def test_a_refused_deletion_is_not_sent_and_is_written_down(
+    admin: FakeAdmin,
+    operator_of: Make,
+    paths: ChangePaths,
+    target: ConnectionConfig,
+    typed: str | None,
+    guard: GuardName,
+) -> None:
+    admin.put("orders", ((1, 2),))
+    operator = operator_of(target)
+    plan = await operator.plan(DeleteTopic("orders"))
+    assert bool(plan.refusals) == (guard is not GuardName.NAME)
+    with pytest.raises(GuardError) as caught:
+        await operator.apply(plan, typed=typed)
+    assert caught.value.guard is guard
+    assert admin.sent == []
+    assert "orders" in admin.topics
+    assert phases(paths) == [("refused", "refused by a guard")]
+    assert not paths.definitions.exists()
+
+
+async def test_the_cluster_is_asked_who_it_is_right_before(admin: FakeAdmin, operator_of: Make) -> None:
+    admin.put("orders", ((1, 2),))
+    operator = operator_of(ConnectionConfig(expect_cluster_id="cluster-a"))
+    plan = await operator.plan(DeleteTopic("orders"))
+    admin.cluster_id = "cluster-b"
+    with pytest.raises(GuardError, match="cluster-b"):
+        await operator.apply(plan, typed="orders")
+    assert admin.sent == []
+
+
+async def test_no_audit_no_change(admin: FakeAdmin, operator_of: Make, paths: ChangePaths) -> None:
+    paths.audit.parent.parent.joinpath("state").write_text("in the way")
+    operator = operator_of()
+    plan = await operator.plan(CreateTopic("orders", 1, 1))
+    with pytest.raises(GuardError) as caught:
+        await operator.apply(plan)
+    assert caught.value.guard is GuardName.AUDIT
+    assert admin.sent == []
+
+
+async def test_deleted_by_id_with_its_definition_saved(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    admin.put("orders", ((1, 2), (2, 3)))
+    admin.configs["orders"] = {"retention.ms": "1000"}
+    operator = operator_of()
+    plan = await operator.plan(DeleteTopic("orders"))
+    assert plan.confirmation.kind is ConfirmKind.NAME
+    assert plan.request == "DeleteTopics: orders, by ID AAECAwQFBgcICQoLDA0ODw"
+    assert (impact_of(plan).partitions, impact_of(plan).replication_factor, impact_of(plan).size_bytes) == (
+        2,
+        2,
+        4096,
+    )
+    assert any("auto.create.topics.enable is true, so" in warning for warning in plan.warnings)
+    outcome = await operator.apply(plan, typed="orders")
+    assert outcome.is_done
+    assert admin.sent == [DeleteTopic("orders", FIRST_ID)]
+    (saved_to,) = outcome.saved_to
+    assert saved_to.stat().st_mode & 0o777 == 0o600
+    assert load_definition(saved_to) == CreateTopic("orders", 2, 2, {"retention.ms": "1000"})
+    intent, result = audit_lines(paths)
+    assert intent["parameters"]["saved_to"] == [str(saved_to)]  # type: ignore[index]
+    assert result["outcome"] == "done"
+
+
+async def test_a_topic_made_anew_meanwhile_survives(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths
+) -> None:
+    admin.put("orders", ((1, 2),))
+    operator = operator_of()
+    plan = await operator.plan(DeleteTopic("orders"))
+    admin.put("orders", ((1, 2),), topic_id=SECOND_ID)
+    with pytest.raises(RequestError, match=r"deleted and recreated .* was not changed"):
+        await operator.apply(plan, typed="orders")
+    assert admin.topics["orders"].id == SECOND_ID
+    assert list(paths.definitions.iterdir()) == []
+
+
+async def test_a_topic_made_anew_right_after_is_told_of(admin: FakeAdmin, operator_of: Make) -> None:
+    admin.put("orders", ((1, 2),))
+    operator = operator_of()
+    plan = await operator.plan(DeleteTopic("orders"))
+    admin.takes_effect = False
+    admin.on_change = lambda: asyncio.get_running_loop().call_later(
+        0.01, lambda: admin.put("orders", ((1,),), topic_id=SECOND_ID)
+    )
+    outcome = await operator.apply(plan, typed="orders")
+    assert outcome.is_done
+    assert outcome.topic is not None
+    assert outcome.topic.id == SECOND_ID
+    assert "A new topic named orders" in outcome.notes[0]
+
+
+@pytest.mark.parametrize(
+    ("answer", "part"),
+    [
+        (ChangeResult(3), "Topic orders does not exist"),
+        (ChangeResult(29), "requires Delete and Describe"),
+        (ChangeResult(42, "Topic deletion is disabled."), "delete.topic.enable=false"),
+        (ChangeResult(73), "delete.topic.enable=false"),
+        (ChangeResult(44), "was not deleted: the request violates a cluster policy"),
+        (ChangeResult(89), "Try again shortly"),
+    ],
+)
+async def test_each_refusal_of_a_deletion_is_its_own_sentence(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, answer: ChangeResult, part: str
+) -> None:
+    admin.put("orders", ((1, 2),))
+    operator = operator_of()
+    plan = await operator.plan(DeleteTopic("orders"))
+    admin.answer = answer
+    with pytest.raises(RequestError) as caught:
+        await operator.apply(plan, typed="orders")
+    assert part in str(caught.value)
+    assert list(paths.definitions.iterdir()) == []
+
+
+@pytest.mark.parametrize("mark", [True, None])
+async def test_zookeeper_mode_is_queued_until_the_marker_is_gone(
+    admin: FakeAdmin, operator_of: Make, paths: ChangePaths, mark: bool | None
+) -> None:
+    admin.mode = Mode.ZOOKEEPER
+    admin.put("orders", ((1, 2),))
+    del admin.brokers[2]
+    admin.marked["orders"] = mark
+    operator = operator_of()
+    plan = await operator.plan(DeleteTopic("orders"))
+    assert any("Broker 2 is down. The deletion will be queued" in warning for warning in plan.warnings)
+    outcome = await operator.apply(plan, typed="orders")
+    assert outcome.state is OutcomeState.QUEUED
+    assert not outcome.is_done
+    assert ("broker 2 is down" if mark else "needs ZooKeeper access") in outcome.sentence
+    assert phases(paths)[-1] == ("result", "queued")
+
+
+async def test_zookeeper_mode_is_done_when_the_marker_goes(admin: FakeAdmin, operator_of: Make) -> None:
+    admin.mode = Mode.ZOOKEEPER
+    admin.put("orders", ((1, 2),))
+    admin.marked["orders"] = True
+    operator = operator_of()
+    plan = await operator.plan(DeleteTopic("orders"))
+    admin.on_change = lambda: asyncio.get_running_loop().call_later(0.01, admin.marked.clear)
+    assert (await operator.apply(plan, typed="orders")).is_done
+
+
+@pytest.mark.parametrize(
+    ("patterns", "warns"),
+    [
+        (("orders.*",), True),
+        (("ord.rs",), True),
+        (("orders.?",), True),
+        (("orders.*", "orders"), False),
+        (("payments.*",), False),
+    ],
+)
+async def test_a_plan_warns_of_a_pattern_that_was_meant_as_a_regular_expression(
+    admin: FakeAdmin, operator_of: Make, patterns: tuple[str, ...], warns: bool
+) -> None:
+    admin.put("orders", ((1, 2),))
+    plan = await operator_of(ConnectionConfig(protected_topics=patterns)).plan(DeleteTopic("orders"))
+    warning = f"The pattern {patterns[0]!r} does not protect orders"
+    assert any(each.startswith(warning) for each in plan.warnings) == warns

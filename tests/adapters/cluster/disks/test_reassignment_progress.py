@@ -1,0 +1,76 @@
+"""Moves whose new copies do not grow."""
+
+from __future__ import annotations
+
+from ktui.adapters.cluster.disks.reassignment_progress import MAX_REPORT_AGE_S, STALLED_AFTER_S
+from ktui.adapters.cluster.events import LogDirsObserved, MovingChanged, TopicsReplaced
+from ktui.adapters.cluster.partitions import build_table
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.problems.model import Problem, ProblemKind
+from tests.adapters.cluster.clusters import partition, stamp, state
+
+MOVED = build_table([partition(0), partition(1, replicas=(1, 2, 4), isr=(1, 2))])
+"""Partition 1 gets a copy on broker 4."""
+
+
+class Moves:
+    """A reducer that is told every minute what brokers have."""
+
+    def __init__(self) -> None:
+        self.reducer = TimelineReducer()
+        self.at = 1_000.0
+        self.reducer.apply(
+            [
+                TopicsReplaced(stamp(self.at), [state("orders", MOVED)], [], is_complete=True),
+                MovingChanged(stamp(self.at), {"orders": (1,)}),
+            ]
+        )
+
+    def go_on(self, seconds: float, *, grows: int = 0, silent: int | None = None) -> list[Problem]:
+        for _ in range(int(seconds // 60)):
+            self.at += 60
+            copied = int(self.at) * grows
+            told = {1: {0: 5, 1: 7 + int(self.at)}, 4: {1: copied}}
+            self.reducer.apply(
+                [
+                    LogDirsObserved(stamp(self.at), broker, (), {"orders": sizes})
+                    for broker, sizes in told.items()
+                    if broker != silent
+                ]
+            )
+        found = ProblemDetector().check(self.reducer.snapshot, now=self.at).problems
+        return [problem for problem in found if problem.kind is ProblemKind.MOVE_STUCK]
+
+
+def test_a_copy_that_does_not_grow_for_ten_minutes_is_stuck_and_says_since_when() -> None:
+    moves = Moves()
+    assert moves.go_on(300, grows=1) == []
+    grew_at = moves.at
+    assert moves.go_on(STALLED_AFTER_S) == []
+    (stuck,) = moves.go_on(120)
+    assert (stuck.about.topic, stuck.about.partitions) == ("orders", (1,))
+    assert stuck.since is not None
+    assert 0 <= stuck.since - grew_at <= 60
+    assert moves.go_on(60, grows=1) == []
+
+
+def test_of_a_broker_that_tells_nothing_nothing_is_known() -> None:
+    moves = Moves()
+    moves.go_on(60)
+    assert moves.go_on(STALLED_AFTER_S + MAX_REPORT_AGE_S + 120, silent=4) == []
+
+
+def test_a_move_that_is_over_is_not_stuck() -> None:
+    moves = Moves()
+    assert moves.go_on(STALLED_AFTER_S + 120)
+    moves.reducer.apply([MovingChanged(stamp(moves.at), {})])
+    assert moves.go_on(0) == []
+
+
+def test_who_was_asked_for_disks_only_says_nothing_of_copies() -> None:
+    moves = Moves()
+    for _ in range(15):
+        moves.at += 60
+        moves.reducer.apply([LogDirsObserved(stamp(moves.at), broker, (), {}) for broker in (1, 4)])
+    assert moves.go_on(0) == []

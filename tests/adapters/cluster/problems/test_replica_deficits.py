@@ -1,0 +1,78 @@
+"""Of a large cluster nothing is counted twice."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems import replica_deficits
+from ktui.adapters.cluster.problems.brokers import check_down_brokers
+from ktui.adapters.cluster.topics import Topic, TopicChunk
+from ktui.adapters.live import problem_detector
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import Problem
+from tests.tui.builders import NOW, large, quorum, without_broker_2
+
+
+@pytest.fixture
+def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
+    """Topics of each count."""
+    calls, original = list[int](), replica_deficits._count_topic_deficits
+
+    def count(topics: object) -> replica_deficits.DeficitCounts:
+        some: list[Topic] = list(topics)  # type: ignore[call-overload]
+        calls.append(len(some))
+        return original(some)
+
+    monkeypatch.setattr(replica_deficits, "_count_topic_deficits", count)
+    return calls
+
+
+def test_what_did_not_change_is_not_counted_again(counted: list[int]) -> None:
+    seen, watch = without_broker_2(large(1_000, 2)), ProblemDetector()
+    watch.check(seen, now=NOW)
+    before = Counter(counted)
+    first = next(iter(seen.topics))
+    watch.check(replace(seen, topics=seen.topics.updated([replace(first, is_internal=True)])), now=NOW)
+    assert sum((Counter(counted) - before).values()) == 1
+
+
+def test_nothing_is_judged_again_while_only_the_log_of_the_controllers_grows(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    judged: list[ClusterSnapshot] = []
+
+    def rule(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+        judged.append(snapshot)
+        yield from check_down_brokers(snapshot)
+
+    monkeypatch.setattr(problem_detector, "CLUSTER_CHECKS", (rule,))
+    seen, watch = without_broker_2(large(10, 2)), ProblemDetector()
+    for epoch in range(3):
+        view = watch.check(replace(seen, quorum=quorum(epoch=epoch)), now=NOW)
+        assert [problem.key for problem in view.counted_problems] == ["broker-missing:2"]
+    assert len(judged) == 1
+    watch.check(replace(seen, brokers=seen.brokers[:1]), now=NOW)
+    assert len(judged) == 2
+
+
+def test_a_count_that_failed_is_no_count(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Nor is one that another thread has begun."""
+    topics, original = without_broker_2(large(1_000, 2)).topics, replica_deficits.count_chunk_deficits
+    left = iter(range(len(topics.chunks) - 1))
+
+    def count(chunk: TopicChunk) -> replica_deficits.DeficitCounts:
+        next(left)
+        return original(chunk)
+
+    monkeypatch.setattr(replica_deficits, "count_chunk_deficits", count)
+    with pytest.raises(StopIteration):
+        replica_deficits.count_deficits(topics)
+    monkeypatch.undo()
+    assert replica_deficits.count_deficits(topics) == sum(
+        map(Counter, map(original, topics.chunks)), Counter()
+    )

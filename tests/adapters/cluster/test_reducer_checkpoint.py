@@ -1,0 +1,50 @@
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.live.reducer import TimelineReducer
+from tests.adapters.cluster.histories import history, picture
+
+REMEMBERED = {
+    "snapshot", "_held", "_settings", "_moving", "_controllers", "_last_controller", "_is_strict", "_kinds",
+    "_brokers", "_sizes", "_problems", "_candidates",
+}  # fmt: skip
+BEGUN_AGAIN = {"timeline", "_observer"}
+"""What happened before is not remembered."""
+FOLLOWS = {"_served"}
+"""From the rest."""
+
+
+def test_nothing_has_happened_to_a_reducer_that_recalls() -> None:
+    reducer = TimelineReducer()
+    for batch in history(3):
+        reducer.apply(batch)
+    assert reducer.timeline.view.kept > 0
+    other = TimelineReducer.from_checkpoint(reducer.checkpoint())
+    assert (other.timeline.view.kept, other.timeline.due) == (0, None)
+    assert other.timeline.view.since == reducer.snapshot.taken_at
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_another_reducer_goes_on_where_one_was(seed: int) -> None:
+    batches = list(history(seed))
+    reducer = TimelineReducer()
+    for batch in batches[: 10 + seed]:
+        reducer.apply(batch)
+    other = TimelineReducer.from_checkpoint(reducer.checkpoint())
+    assert picture(other.snapshot) == picture(reducer.snapshot)
+    for batch in batches[10 + seed :]:
+        assert picture(other.apply(batch)) == picture(reducer.apply(batch))
+
+
+def test_what_a_reducer_keeps_is_in_its_memory() -> None:
+    """A new field belongs into `TimelineReducer.checkpoint` and `TimelineReducer.from_checkpoint`, and then in
+    this list.
+    """
+    assert set(vars(TimelineReducer())) == REMEMBERED | BEGUN_AGAIN | FOLLOWS
+
+
+def test_a_reducer_that_knows_nothing() -> None:
+    assert picture(TimelineReducer.from_checkpoint(TimelineReducer().checkpoint()).snapshot) == picture(
+        TimelineReducer().snapshot
+    )

@@ -1,0 +1,48 @@
+from __future__ import annotations
+
+import itertools
+import threading
+from types import SimpleNamespace
+
+import pytest
+
+from ktui.adapters.common import ui_priority
+from ktui.adapters.common.ui_priority import MAX_PAUSE_S, MIN_RUN_S, ScreenPriority
+from tests.support.patience import PATIENCE_S
+
+
+def test_work_goes_on_at_once_where_no_screen_is() -> None:
+    way = ScreenPriority()
+    assert list(way.iterate(range(3))) == [0, 1, 2]
+
+
+def test_work_waits_until_the_screen_is_done() -> None:
+    way, done = ScreenPriority(), list[int]()
+    way.is_taken = True
+    work = threading.Thread(target=lambda: done.extend(way.iterate(range(1))))
+    work.start()
+    assert done == []
+    way.is_taken = False
+    work.join(PATIENCE_S)
+    assert done == [0]
+
+
+def test_a_screen_that_is_never_done_leaves_the_others_a_part_of_the_time(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    way = ScreenPriority()
+    way.is_taken = True
+    waited = list[float]()
+    clock = itertools.count(0.0, MIN_RUN_S / 4)
+    monkeypatch.setattr(
+        ui_priority, "time", SimpleNamespace(monotonic=lambda: next(clock), sleep=waited.append)
+    )
+    way.wait()
+    first = len(waited)
+    assert first * MIN_RUN_S / 4 >= MAX_PAUSE_S - MIN_RUN_S
+    way.wait()
+    assert len(waited) == first, "the others have their part"
+    for _ in range(4):
+        next(clock)
+    way.wait()
+    assert len(waited) > first, "it is over"

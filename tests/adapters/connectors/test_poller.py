@@ -1,0 +1,56 @@
+"""Connectors that are asked for again and again, from a worker that does what it likes."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+
+import pytest
+
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.connectors import poller
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.connectors.worker import ConnectWorker
+
+FOUND = (Connector("a", "sink", "RUNNING", "w"),)
+
+
+class Told(ConnectWorker):
+    """Answers in this order, and then hangs."""
+
+    def __init__(self, *answers: tuple[Connector, ...] | Exception) -> None:
+        super().__init__(WebAddress("http://connect:8083"), timeout_s=1)
+        self._answers = list(answers)
+        self.is_over = asyncio.Event()
+
+    async def connectors(self) -> tuple[Connector, ...]:
+        if not self._answers:
+            self.is_over.set()
+            await asyncio.Event().wait()
+        answer = self._answers.pop(0)
+        if isinstance(answer, Exception):
+            raise answer
+        return answer
+
+
+async def views_of(worker: Told) -> Sequence[ConnectorsSnapshot]:
+    views: list[ConnectorsSnapshot] = []
+    watching = asyncio.create_task(poller.ConnectorPoller(worker, views.append).run())
+    await asyncio.wait_for(worker.is_over.wait(), 10)
+    watching.cancel()
+    return views
+
+
+async def test_only_what_is_new_is_told_and_what_was_known_stays(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(poller, "POLL_INTERVAL_S", 0)
+    gone = NoResponseError("gone")
+    views = await views_of(Told(FOUND, FOUND, gone, gone, ValueError("odd"), FOUND))
+    assert [(view.connectors, view.reason) for view in views] == [
+        (None, None),
+        (FOUND, None),
+        (FOUND, "gone"),
+        (FOUND, "unexpected ValueError; see the log"),
+        (FOUND, None),
+    ]
+    assert views[2].since == views[3].since > 0

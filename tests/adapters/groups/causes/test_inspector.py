@@ -1,0 +1,136 @@
+"""What is asked again, and what is remembered, while a group is watched."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from math import inf
+from typing import Any
+
+import pytest
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.groups.causes import inspector as module
+from ktui.adapters.groups.causes.facts import OpenTransaction, PartitionFacts, UnreadRecord
+from ktui.adapters.groups.causes.inspector import PartitionInspector, RetentionLimits
+from ktui.adapters.groups.causes.unread_records import NextRecordResult
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from tests.adapters.groups.coordinators import TOPIC, snapshot_of
+from tests.support.clusters.log_cluster import LogCluster
+
+PART = PartitionFacts(TOPIC, 0, committed=10, start=0, end=100, stable=100)
+
+
+class Pool:
+    def link(self, *_: object, **__: object) -> None: ...
+
+
+@pytest.fixture
+def clock(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+    """The steady one, which stands still unless it is put forward."""
+    now = [1_000.0]
+    monkeypatch.setattr(time, "monotonic", lambda: now[0])
+    return now
+
+
+def answers(monkeypatch: pytest.MonkeyPatch, *told: RetentionLimits | Exception) -> list[Any]:
+    """What the broker says of the retention, time after time."""
+    left = list(told)
+
+    async def kept_by(_: object, topics: Sequence[str]) -> Mapping[str, RetentionLimits | RequestError]:
+        answer = left.pop(0)
+        if isinstance(answer, Exception):
+            raise answer
+        return dict.fromkeys(topics, answer)
+
+    async def read_next(*_: object, **__: object) -> NextRecordResult:
+        return NextRecordResult(UnreadRecord(10, 0.0, None))
+
+    monkeypatch.setattr(module, "fetch_retention_limits", kept_by)
+    monkeypatch.setattr(module, "read_next", read_next)
+    return left
+
+
+async def test_a_retention_that_could_not_be_read_is_asked_for_again(
+    monkeypatch: pytest.MonkeyPatch, clock: list[float]
+) -> None:
+    left = answers(
+        monkeypatch, NoResponseError("no response within 5 s"), RetentionLimits(60.0), RetentionLimits(90.0)
+    )
+    closer, there = PartitionInspector(Pool(), timeout_s=5), snapshot()  # type: ignore[arg-type]
+    for _ in range(2):
+        (part,), unknown = await closer.inspect(there, [PART], None)
+        assert (part.retention_s, unknown) == (None, {"retention": "no response within 5 s"})
+    for passed_s, retention_s in (
+        (module.REFRESH_INTERVAL_S, 60.0),
+        (module.REFRESH_INTERVAL_S, 60.0),
+        (60.0, 90.0),
+    ):
+        clock[0] += passed_s
+        (part,), unknown = await closer.inspect(there, [PART], None)
+        assert (part.retention_s, unknown) == (retention_s, {})
+    assert left == []
+
+
+async def test_partitions_that_the_group_has_no_more_are_forgotten(
+    monkeypatch: pytest.MonkeyPatch, clock: list[float]
+) -> None:
+    answers(monkeypatch, RetentionLimits(), RetentionLimits())
+    closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]
+    await closer.inspect(snapshot(), [PART], None)
+    assert any(TOPIC in str(value) for value in vars(closer).values())
+    await closer.inspect(snapshot(), [], None)
+    notes = [value for value in vars(closer).values() if isinstance(value, dict) and value]
+    assert notes == [{TOPIC: RetentionLimits()}]
+
+
+def snapshot() -> ClusterSnapshot:
+    return snapshot_of({1: Address("127.0.0.1", 1)})
+
+
+async def test_the_verdict_on_a_transaction_is_refreshed_while_it_stays_open(
+    monkeypatch: pytest.MonkeyPatch, clock: list[float]
+) -> None:
+    statuses = [TransactionStatus.HANGING, TransactionStatus.LIVE]
+    pending = list(statuses)
+
+    async def holder_of(*_: object) -> OpenTransaction:
+        in_the_future = time.time() + 3_600
+        return OpenTransaction(7, 10, in_the_future, verdict=TransactionVerdict(pending.pop(0)))
+
+    async def read_next(*_: object, **__: object) -> NextRecordResult:
+        return NextRecordResult(None)
+
+    answers(monkeypatch, RetentionLimits())
+    monkeypatch.setattr(module, "find_oldest_open_transaction", holder_of)
+    monkeypatch.setattr(module, "read_next", read_next)
+    closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]
+    for status, held_s in zip(statuses, (0.0, 20.0), strict=True):
+        (part,), _ = await closer.inspect(snapshot(), [replace(PART, stable=10)], None)
+        assert part.transaction is not None
+        assert (part.transaction.verdict.status, part.held_s) == (status, held_s)
+        assert (part.transaction.since or inf) <= time.time() - held_s
+        clock[0] += 20
+
+
+@pytest.mark.parametrize("aborted", [1, 20])
+async def test_records_after_many_aborted_ones_do_not_count_as_consumed(aborted: int) -> None:
+    cluster = LogCluster()
+    (log,) = cluster.create(TOPIC)
+    for _ in range(aborted):
+        log.begin_transaction(None, bytes(20_000))
+        log.end_transaction(commit=False)
+    log.append([(b"unread", b"v")])
+    there = ClusterSnapshot(topics=TopicMap.of([cluster.topic(TOPIC)]))
+    facts = replace(PART, committed=0, end=log.high_watermark, stable=log.last_stable)
+    closer, fetches = PartitionInspector(cluster.pool, timeout_s=5), set()
+    for _ in range(2):
+        (part,), unknown = await closer.inspect(there, [facts], None)
+        assert part.lag == log.high_watermark
+        assert (part.unread is None) == (f"records of {TOPIC}" in unknown) == (aborted == 20)
+        fetches.add(len(cluster.fetches))
+    assert len(fetches) == 1

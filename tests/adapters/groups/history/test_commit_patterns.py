@@ -1,0 +1,117 @@
+"""How a group committed before it was watched, and whose log is read for that."""
+
+from __future__ import annotations
+
+from array import array
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.groups.history import commit_patterns as habits_module
+from ktui.adapters.groups.history import log_reader
+from ktui.adapters.groups.history.commit_patterns import (
+    CommitPattern,
+    CommitPatternQueue,
+    CommitPatternReader,
+    GroupCommitPatterns,
+    commit_patterns_by_partition,
+)
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import GroupDescription, GroupDetail, GroupPartition, LagStatus, Member, Stall
+from tests.adapters.groups.coordinators import pool_of
+
+KEY = ("orders", 0)
+NOW = 10_000.0
+
+
+def habit(*commits: tuple[int, int], whole_from: int = 0) -> CommitPattern | None:
+    """Of commits in seconds with their offsets; -1 is a deleted one."""
+    times, offsets = (array("q", column) for column in zip(*commits, strict=True))
+    told = Commits(array("q", (1_000 * at for at in times)), offsets)
+    return commit_patterns_by_partition(GroupLog("g", {KEY: told}, whole_from=1_000 * whole_from)).get(KEY)
+
+
+def test_who_commits_the_same_again_stands_still() -> None:
+    assert habit((10, 1), (310, 2), (315, 2), (320, 2)) == CommitPattern(2, 310.0, 300.0)
+
+
+def test_a_pause_in_which_commits_may_be_missing_tells_nothing() -> None:
+    assert habit((10, 1), (100, 2), (105, 3), (111, 4), whole_from=50) == CommitPattern(4, 111.0, 6.0)
+    assert habit((10, 1), whole_from=50) == CommitPattern(1, 10.0, None)
+
+
+def test_one_short_pause_may_be_the_end_of_a_long_one() -> None:
+    """Where the log begins the same may have been committed again."""
+    assert habit((10, 1), (15, 1), (20, 2)) == CommitPattern(2, 20.0, None)
+
+
+def test_of_a_long_pause_nobody_knows_whether_there_was_anything_to_read() -> None:
+    assert habit((10, 1), (9_000, 2)) == CommitPattern(2, 9_000.0, 300.0)
+
+
+def test_nothing_is_known_where_the_offset_was_deleted_or_nothing_could_be_read() -> None:
+    assert habit((10, 1), (20, -1)) is None
+    assert commit_patterns_by_partition(GroupLog("g", reason="needs Read on topic __consumer_offsets")) == {}
+
+
+async def test_a_log_that_may_not_be_read_is_left_alone_for_all_groups(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Brokers write down each refusal."""
+    asked: list[str] = []
+
+    async def find(_: object, group: str) -> None:
+        asked.append(group)
+        raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic __consumer_offsets")
+
+    monkeypatch.setattr(log_reader, "_locate_group_log", find)
+    read = CommitPatternReader(pool_of({}), ClusterSnapshot)
+    assert [await read(group) for group in ("a", "b", "c")] == [GroupCommitPatterns({})] * 3
+    assert asked == ["a"]
+
+
+def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) -> GroupDetail:
+    member = Member("m", None, "c", "h", {"orders": (0,)})
+    part = GroupPartition(
+        "orders", 0, 5, 9, member, status=status, lag=4, behind_s=behind_s, standing=standing
+    )
+    return GroupDetail("g", GroupDescription("g", "Stable", (member,), ""), (part,), None, NOW, manned_at=NOW)
+
+
+def test_a_log_is_read_once_for_who_stands_still_and_once_more_when_it_is_far_behind() -> None:
+    turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
+
+    def asked(one: GroupDetail) -> str | None:
+        turns.offer([one])
+        return turns.next()
+
+    assert asked(detail(LagStatus.OK, 5.0, None)) is None
+    assert [asked(stands), asked(stands)] == ["g", None]
+    late = replace(stands, parts=(replace((stands.parts or ())[0], behind_s=400.0),))
+    assert [asked(late), asked(late), asked(stands)] == ["g", None, None]
+    assert asked(detail(LagStatus.OK, 5.0, None)) is None
+    assert asked(stands) == "g"
+
+
+async def test_a_log_that_could_not_be_read_has_another_turn(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Its broker is gone when all groups stand still; one that commits seldom would be called stuck."""
+    now = NOW
+    monkeypatch.setattr(habits_module.time, "monotonic", lambda: now)
+
+    async def find(_: object, group: str) -> None:
+        raise NoResponseError("partition 3 of __consumer_offsets has no leader now")
+
+    monkeypatch.setattr(log_reader, "_locate_group_log", find)
+    read = CommitPatternReader(pool_of({}), ClusterSnapshot)
+    turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
+    told = []
+    for _ in range(4):
+        turns.offer([stands])
+        told.append(turns.next())
+        if told[-1] is not None:
+            assert (await turns.read("g", read)).of == {}
+        now += 0.6 * habits_module.RETRY_INTERVAL_S
+    assert told == ["g", None, "g", None]

@@ -1,0 +1,28 @@
+"""Generations made of a group's own records."""
+
+from __future__ import annotations
+
+import struct
+
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.history.generations import GroupMetadataRecord, build_generations
+from ktui.adapters.groups.history.model import Generation
+from ktui.adapters.groups.model import GroupType
+
+CLASSIC, EPOCH = (struct.pack(">hh1s", kind, 1, b"g") for kind in (2, 3))
+IN_EPOCH_7 = struct.pack(">hib", 0, 7, 0)
+
+
+def generations(*records: GroupMetadataRecord) -> tuple[Generation, ...]:
+    return run_steps_sync(build_generations(records, 0, {}, is_complete=True)).generations
+
+
+def test_a_group_that_is_removed_and_made_in_one_write_has_changed_its_protocol() -> None:
+    (one,) = generations(
+        GroupMetadataRecord(4, 50, CLASSIC, None), GroupMetadataRecord(5, 50, EPOCH, IN_EPOCH_7)
+    )
+    assert (one.number, one.is_deleted, one.new_type) == (7, False, GroupType.CONSUMER)
+    removed, made = generations(
+        GroupMetadataRecord(4, 50, CLASSIC, None), GroupMetadataRecord(5, 51, EPOCH, IN_EPOCH_7)
+    )
+    assert (removed.is_deleted, made.new_type) == (True, None)

@@ -1,0 +1,136 @@
+"""The lag of the past, from made-up ends: what it costs the brokers, and what it cannot tell."""
+
+from __future__ import annotations
+
+import sys
+from array import array
+from collections.abc import Collection, Iterable, Mapping
+
+import pytest
+
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.groups.history import lag as module
+from ktui.adapters.groups.history.commits import Commits
+from ktui.adapters.groups.history.lag import (
+    MAX_LOOKUPS,
+    MAX_SEARCH_LOOKUPS,
+    GroupHistory,
+    behind_since,
+    compute_history,
+)
+from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import PartitionOffset
+from tests.adapters.groups.coordinators import TOPIC, snapshot_of
+
+NOW_MS = 1_700_000_000_000
+HOUR_MS = 3_600_000
+LATE_FROM_MS, LATE_TO_MS = NOW_MS - 40 * 60_000, NOW_MS - 10 * 60_000
+
+
+class Ends:
+    """The first ten partitions were written to for half an hour, while nobody read them."""
+
+    errors = ()
+
+    def __init__(self, pool: object, topics: object, keys: Iterable[TopicPartition]) -> None:
+        self.keys = set(keys)
+        self.found: dict[int, Mapping[TopicPartition, int]] = {}
+        self.asked = 0
+
+    def at(self, at_ms: int) -> Mapping[TopicPartition, int]:
+        return self.found[at_ms]
+
+    def first(self, key: TopicPartition) -> int:
+        return 0
+
+    def last(self, key: TopicPartition) -> int:
+        return 0
+
+    async def ask(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
+        for at_ms in moments:
+            if at_ms not in self.found:
+                asked = self.keys if keys is None else self.keys & set(keys)
+                self.asked += len(asked)
+                is_late = LATE_FROM_MS <= at_ms < LATE_TO_MS
+                self.found[at_ms] = {key: 1_000 if is_late and key[1] < 10 else 0 for key in asked}
+
+
+class Following:
+    def __init__(self, *_: object) -> None: ...
+
+    async def ask(self, places: Iterable[PartitionOffset]) -> None: ...
+
+    def after(self, place: PartitionOffset) -> int:
+        return place.offset
+
+
+async def history(
+    monkeypatch: pytest.MonkeyPatch, partitions: int, topics: Iterable[Topic] = ()
+) -> tuple[GroupHistory, int]:
+    """And how many ends of partitions were asked for."""
+    made: list[Ends] = []
+
+    def ends(*given: object) -> Ends:
+        made.append(Ends(*given))  # type: ignore[arg-type]
+        return made[-1]
+
+    monkeypatch.setattr(module, "PastEnds", ends)
+    monkeypatch.setattr(module, "NextRecords", Following)
+    times = array("q", range(NOW_MS - HOUR_MS, NOW_MS, 10_000))
+    commits = Commits(times, array("q", bytes(8 * len(times))))
+    of_all = {(TOPIC, index): commits for index in range(partitions)}
+    past = GroupLog("g", of_all, (), NOW_MS - HOUR_MS, NOW_MS)
+    told = await compute_history(None, TopicMap.of(topics), past, 0)  # type: ignore[arg-type]
+    return told, made[0].asked
+
+
+@pytest.mark.parametrize("partitions", [100, 1_000, 10_000])
+async def test_the_past_of_a_large_group_costs_little_more_than_that_of_a_small_one(
+    monkeypatch: pytest.MonkeyPatch, partitions: int
+) -> None:
+    told, asked = await history(monkeypatch, partitions, snapshot_of({}).topics)
+    assert asked <= max(MAX_LOOKUPS, 6 * partitions) + MAX_SEARCH_LOOKUPS
+    (behind,) = told.behind
+    assert abs(behind.began_ms - LATE_FROM_MS) < 60_000
+    assert behind.ended_ms is not None
+    assert abs(behind.ended_ms - LATE_TO_MS - module.GRACE_MS) < 60_000
+
+
+async def test_since_when_it_is_behind_is_found_with_few_questions(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The list of what is wrong tells the same moment as the history."""
+    well, _ = await history(monkeypatch, 100)
+    assert await behind_since(None, TopicMap(), well.past) is None  # type: ignore[arg-type]
+    monkeypatch.setattr(sys.modules[__name__], "LATE_TO_MS", NOW_MS + HOUR_MS)
+    told, _ = await history(monkeypatch, 100)
+    made: list[Ends] = []
+    monkeypatch.setattr(module, "PastEnds", lambda *given: made.append(Ends(*given)) or made[-1])
+    since = await behind_since(None, TopicMap(), told.past)  # type: ignore[arg-type]
+    assert since is not None
+    assert abs(1_000 * since - told.behind[-1].began_ms) < 60_000
+    assert len(made[0].found) < 15
+
+
+async def test_who_was_late_where_the_log_begins_was_so_before(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Another member commits its partitions some seconds sooner, and is well."""
+    monkeypatch.setattr(sys.modules[__name__], "LATE_FROM_MS", 0)
+    monkeypatch.setattr(sys.modules[__name__], "LATE_TO_MS", NOW_MS + HOUR_MS)
+    monkeypatch.setattr(module, "PastEnds", Ends)
+    monkeypatch.setattr(module, "NextRecords", Following)
+    first = NOW_MS - 100_000
+    well, late = (array("q", range(start, NOW_MS, 5_000)) for start in (first, first + 3_000))
+    commits = {
+        (TOPIC, index): Commits(times, array("q", bytes(8 * len(times))))
+        for index, times in ((11, well), (0, late))
+    }
+    past = GroupLog("g", commits, (), first, NOW_MS)
+    assert await behind_since(None, TopicMap(), past) is None  # type: ignore[arg-type]
+    (behind,) = (await compute_history(None, TopicMap(), past, 0)).behind  # type: ignore[arg-type]
+    assert behind.was_so_before
+
+
+async def test_the_lag_on_a_topic_that_may_not_be_described_is_not_known(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    told, _ = await history(monkeypatch, 1)
+    assert told.errors == (f"the lag on {TOPIC} is unknown: needs Describe on topic {TOPIC}",)

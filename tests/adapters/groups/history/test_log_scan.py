@@ -1,0 +1,105 @@
+"""What is read back of a log with gaps, other groups and transactions."""
+
+from __future__ import annotations
+
+import struct
+
+import pytest
+
+from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.groups.history.commits import Commit, Commits
+from ktui.adapters.groups.history.log_scan import LogScan
+from ktui.adapters.groups.history.offsets_topic import partition_of
+from tests.adapters.records.reading.made_batches import Made, batch
+
+TRANSACTIONAL, CONTROL = 0x10, 0x30
+COMMIT, ABORT = 1, 0
+
+
+def text(value: str) -> bytes:
+    return struct.pack(">h", len(value)) + value.encode()
+
+
+def commit(at: int, offset: int, group: str = "g", partition: int = 0) -> Made:
+    """The record at this offset of the log; it was committed at ten times that."""
+    key = struct.pack(">h", 1) + text(group) + text("t") + struct.pack(">i", partition)
+    value = struct.pack(">hqi", 3, offset, -1) + text("") + struct.pack(">q", at * 10)
+    return Made(at, at * 10, key, value, [])
+
+
+def ending(at: int, kind: int, producer: int) -> bytes:
+    record = Made(at, at * 10, struct.pack(">hh", 0, kind), struct.pack(">hi", 0, 0), [])
+    return batch([record], attributes=CONTROL, producer_id=producer)
+
+
+def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[TopicPartition, Commits]]:
+    data, scan = b"".join(batches), LogScan("g", end)
+    walked = parse_batches(data, 0, len(data))
+    step = -(-len(walked) // pieces)
+    for first in reversed(range(0, len(walked), step)):
+        run_steps_sync(scan.take(data, walked[first : first + step + 1]))
+    return scan, run_steps_sync(scan.commits())
+
+
+@pytest.mark.parametrize("pieces", [1, 2, 3])
+def test_from_the_last_gap_on_everything_is_there(pieces: int) -> None:
+    """Of what is older only the newest commit counts: it was in force then."""
+    of_others = batch([commit(6, 1, "other")])
+    scan, told = read(
+        batch([commit(1, 3)]), batch([commit(3, 5)]), of_others, batch([commit(7, 8)]), batch([commit(8, 9)]),
+        end=9, pieces=pieces,
+    )  # fmt: skip
+    assert (scan.whole_offset, scan.whole_from, scan.newest_ms) == (6, 60, 80)
+    assert told == {("t", 0): (Commit(30, 5), Commit(70, 8), Commit(80, 9))}
+
+
+def test_a_batch_from_which_records_were_removed_is_a_gap() -> None:
+    left = batch([commit(2, 4)], base=0, last=3)
+    scan, told = read(left, batch([commit(4, 5)]), end=5)
+    assert scan.whole_offset == 4
+    assert told == {("t", 0): (Commit(20, 4), Commit(40, 5))}
+
+
+def test_a_log_that_is_compacted_up_to_its_end_tells_what_is_in_force() -> None:
+    """Nothing was written for days: the newest batch has gaps, and nothing is missing since."""
+    scan, told = read(batch([commit(4, 5)], base=0, last=4), end=5)
+    assert (scan.whole_offset, scan.whole_from) == (5, 40)
+    assert told == {("t", 0): (Commit(40, 5),)}
+    assert read(batch([commit(3, 5)]), end=5)[0].whole_from is None
+
+
+def test_what_was_committed_in_a_transaction_counts_with_its_marker() -> None:
+    def inside(at: int, producer: int) -> bytes:
+        return batch([commit(at, at)], attributes=TRANSACTIONAL, producer_id=producer)
+
+    _, told = read(
+        inside(0, 7), ending(1, COMMIT, 7), inside(2, 7), inside(3, 8), ending(4, ABORT, 7), ending(5, COMMIT, 8),
+        inside(6, 7), end=7,
+    )  # fmt: skip
+    assert told == {("t", 0): (Commit(10, 0), Commit(50, 3))}
+
+
+def test_a_transaction_that_began_before_a_plain_commit_changes_nothing() -> None:
+    begun = batch([commit(0, 100)], attributes=TRANSACTIONAL, producer_id=7)
+    _, told = read(begun, batch([commit(1, 5)]), ending(2, COMMIT, 7), end=3)
+    assert told == {("t", 0): (Commit(10, 5),)}
+
+
+@pytest.mark.parametrize("codec", [1, 2, 3, 4])
+def test_compressed_batches(codec: int) -> None:
+    _, told = read(batch([commit(0, 4), commit(1, 5, "gg"), commit(2, 6)], codec=codec), end=3)
+    assert told == {("t", 0): (Commit(0, 4), Commit(20, 6))}
+
+
+def test_a_deleted_offset() -> None:
+    gone = commit(1, 0)._replace(value=None)
+    _, told = read(batch([commit(0, 4), gone]), end=2)
+    assert told == {("t", 0): (Commit(0, 4), Commit(10, None))}
+
+
+@pytest.mark.parametrize(("group", "partition"), [("reports", 49), ("billing", 9), ("lag-g1", 41), ("", 0)])
+def test_the_partition_is_that_of_the_coordinator(group: str, partition: int) -> None:
+    """Two of them have a hash below zero, of which Kafka takes the absolute value."""
+    assert partition_of(group, 50) == partition

@@ -1,0 +1,25 @@
+from __future__ import annotations
+
+from ktui.adapters.groups.log_offsets import offsets_in_partitions
+from ktui.adapters.groups.model import PartitionOffset
+
+PARTITIONS = 1_000
+
+
+class Index(int):
+    """Of a partition; counts how often one is compared."""
+
+    compared = 0
+
+    def __eq__(self, other: object) -> bool:
+        Index.compared += 1
+        return int(self) == other
+
+    __hash__ = int.__hash__
+
+
+async def test_what_a_leader_is_asked_is_not_looked_for_among_all_its_partitions() -> None:
+    places = [PartitionOffset("t", Index(at), 5) for at in range(PARTITIONS)]
+    here = {"t": list(range(0, PARTITIONS, 2)), "u": [1]}
+    assert sorted(place.partition for place in await offsets_in_partitions(here, places)) == here["t"]
+    assert Index.compared < 10 * PARTITIONS

@@ -1,0 +1,111 @@
+"""Commands ask once, and wait for a coordinator that is about to answer."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.groups.history import commit_patterns
+from ktui.adapters.groups.history.commit_patterns import GroupCommitPatterns
+from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.model import GroupListing, GroupType
+from ktui.adapters.groups.oneshot import GroupReader
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.connections.stub import running
+from tests.adapters.client.fake_cluster import FakeCluster
+from tests.adapters.groups.coordinators import (
+    LIST,
+    NO_TAGS,
+    PARTITIONS,
+    TOPIC,
+    Coordinator,
+    pool_of,
+    snapshot_of,
+)
+from tests.support.patience import PATIENCE_S
+
+
+class Loading(Coordinator):
+    """Has loaded its groups when it is asked for them for the third time, or never."""
+
+    def __init__(self, *, ever: bool) -> None:
+        super().__init__(["billing"])
+        groups, self.asked_for_list = self.answers[LIST], 0
+
+        def answer(asked: object) -> bytes:
+            self.asked_for_list += 1
+            if ever and self.asked_for_list > 2:
+                told: bytes = groups(asked)
+                return told
+            return NO_TAGS + response(LIST, 5, {"error_code": ErrorCode.COORDINATOR_LOAD_IN_PROGRESS})
+
+        self.answers[LIST] = answer
+
+
+async def test_groups_that_are_being_loaded_are_waited_for() -> None:
+    coordinator = Loading(ever=True)
+    async with running(coordinator):
+        pool = pool_of({1: coordinator.address})
+        reader = GroupReader(pool, snapshot_of({1: coordinator.address}), timeout_s=PATIENCE_S)
+        assert (await reader.find("billing")).name == "billing"
+        assert (coordinator.asked_for_list, reader.faults) == (3, ())
+        await pool.close()
+
+
+async def test_a_coordinator_that_does_not_get_ready_is_named() -> None:
+    coordinator = Loading(ever=False)
+    async with running(coordinator):
+        pool = pool_of({1: coordinator.address})
+        reader = GroupReader(pool, snapshot_of({1: coordinator.address}), timeout_s=0.3)
+        with pytest.raises(
+            RequestError, match=r"Group billing does not exist, .* \(broker 1 did not respond\)"
+        ):
+            await reader.find("billing")
+        assert "still loading its groups" in reader.faults[0].reason
+        await pool.close()
+
+
+async def test_groups_are_looked_at_on_and_on_while_the_logs_of_many_are_read(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """One that was seen for a part of the time only would not be called stuck."""
+    monkeypatch.setattr(commit_patterns, "appears_healthy", lambda detail: False)
+    monkeypatch.setattr(commit_patterns, "needs_commit_interval", lambda detail: True)
+    read_after: Counter[int] = Counter()
+
+    async def read_habits(group: str) -> GroupCommitPatterns:
+        read_after[coordinator.fetched["g-0"]] += 1
+        await asyncio.sleep(0.1)
+        return GroupCommitPatterns({})
+
+    coordinator = Coordinator([f"g-{number}" for number in range(100)])
+    async with running(coordinator):
+        pool, snapshot = (of({1: coordinator.address}) for of in (pool_of, snapshot_of))
+        reader = GroupReader(pool, snapshot, timeout_s=PATIENCE_S, read_habits=read_habits)
+        await reader.details(list((await reader.list_all()).values()), over_s=1.2)
+        assert 1 <= max(read_after.values()) <= 3
+        await pool.close()
+
+
+@pytest.mark.parametrize("old_leader_is_up", [True, False])
+async def test_lag_is_read_from_a_leader_that_is_newer_than_the_snapshot(old_leader_is_up: bool) -> None:
+    cluster = FakeCluster({TOPIC: [3] * PARTITIONS})
+    cluster.failing = {} if old_leader_is_up else {2: NoResponseError("broker 2 is down")}
+    cluster.highest = {ApiKey.OFFSET_FETCH: 8, ApiKey.DESCRIBE_GROUPS: 5}
+    offsets = [{"partition_index": index, "committed_offset": 100} for index in range(PARTITIONS)]
+    cluster.handlers |= {
+        ApiKey.DESCRIBE_GROUPS: lambda *_: {"groups": [{"group_id": "billing", "group_state": "Empty"}]},
+        ApiKey.OFFSET_FETCH: lambda *_: {
+            "groups": [{"group_id": "billing", "topics": [{"name": TOPIC, "partitions": offsets}]}]
+        },
+    }
+    reader = GroupReader(cluster, snapshot_of({}, leader=2), timeout_s=PATIENCE_S)
+    details = await reader.details([GroupListing("billing", 1, GroupType.CLASSIC, "consumer", "Empty")])
+    assert details["billing"].lag == 0 + 1 + 2
+    assert JobKind.ENDS not in {fault.what for fault in reader.faults}
+    assert cluster.receivers(ApiKey.LIST_OFFSETS).count(3) == 2

@@ -1,0 +1,303 @@
+"""Groups on stub coordinators: what is asked, of whom, and what a coordinator that hangs costs."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups import group_lists, lag, oneshot, schedule
+from ktui.adapters.groups import poller as watch_module
+from ktui.adapters.groups.jobs import CoordinatorJob, JobKind
+from ktui.adapters.groups.model import GroupListing, GroupType
+from ktui.adapters.groups.oneshot import GroupReader
+from ktui.adapters.groups.poller import GroupPoller
+from ktui.adapters.groups.reading import read_groups
+from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
+from tests.adapters.changes.answering_link import AnsweringLink
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.connections.stub import running
+from tests.adapters.groups.coordinators import (
+    DESCRIBE,
+    FETCH,
+    LAG,
+    LIST,
+    LIST_OFFSETS,
+    NO_TAGS,
+    OFFSET_FETCH,
+    TOPIC,
+    Coordinator,
+    pool_of,
+    snapshot_of,
+)
+from tests.support.patience import PATIENCE_S
+
+
+async def until(condition: Callable[[], bool]) -> None:
+    async with asyncio.timeout(PATIENCE_S):
+        while True:
+            if condition():
+                return
+            await asyncio.sleep(0.01)
+
+
+@asynccontextmanager
+async def watching(
+    *coordinators: Coordinator, on_view: Callable[[GroupsSnapshot], None] = lambda view: None
+) -> AsyncIterator[GroupPoller]:
+    async with running(*coordinators):
+        brokers = {number: one.address for number, one in enumerate(coordinators, 1)}
+        pool, snapshot = pool_of(brokers), snapshot_of(brokers)
+        watch = GroupPoller(pool, lambda: snapshot, on_view)
+        task = asyncio.create_task(watch.run())
+        try:
+            yield watch
+        finally:
+            task.cancel()
+            await asyncio.wait([task])
+            await pool.close()
+
+
+def names(first: int, count: int) -> list[str]:
+    return [f"group-{number:05d}" for number in range(first, first + count)]
+
+
+async def test_of_ten_thousand_groups_only_those_in_sight_are_asked_for() -> None:
+    one, two = Coordinator(names(0, 5_000)), Coordinator(names(5_000, 5_000))
+    async with watching(one, two) as watch:
+        await asyncio.sleep(0)
+        assert (one.keys(), two.keys()) == ([], [])
+        watch.set_interest(GroupInterest(has_list=True))
+        await until(lambda: watch.view.is_listed)
+        assert len(watch.view.listed) == 10_000
+        assert (one.keys(), two.keys()) == ([LIST], [LIST])
+        page = frozenset(names(4_990, 20))
+        watch.set_interest(GroupInterest(has_list=True, groups=page))
+        await until(lambda: {n for n, d in watch.view.details.items() if d.lag == LAG} == page)
+        for coordinator in (one, two):
+            mine = sorted(page & set(coordinator.names))
+            assert sorted(coordinator.described) == sorted(coordinator.fetched) == mine
+            assert coordinator.keys().count(DESCRIBE) == coordinator.keys().count(OFFSET_FETCH) == 1
+        # A step down asks for the row that came into sight, and for no other again.
+        watch.set_interest(GroupInterest(has_list=True, groups=frozenset(names(4_991, 20))))
+        await until(lambda: "group-05010" in watch.view.details)
+        assert two.described["group-05010"] == 1
+        assert set(one.described.values()) == set(two.described.values()) == {1}
+
+
+async def test_the_screen_is_told_when_more_is_known() -> None:
+    told: list[GroupsSnapshot] = []
+    async with watching(Coordinator(names(0, 3)), Coordinator(names(3, 3)), on_view=told.append) as watch:
+        watch.set_interest(GroupInterest(has_list=True))
+        await until(lambda: bool(told) and len(told[-1].listed) == 6)
+        watch.set_interest(GroupInterest(True, frozenset(names(0, 6))))
+        await until(lambda: [detail.lag for detail in told[-1].details.values()] == [LAG] * 6)
+
+
+async def test_nothing_is_asked_while_nothing_is_looked_at() -> None:
+    coordinator = Coordinator(names(0, 3))
+    async with watching(coordinator) as watch:
+        watch.set_interest(GroupInterest(True, frozenset(names(0, 3))))
+        await until(lambda: len(watch.view.details) == 3)
+        watch.set_interest(NO_INTEREST)
+        watch.refresh()
+        await asyncio.sleep(3 * watch_module.STEP_S)
+        asked = len(coordinator.asked)
+        await asyncio.sleep(3 * watch_module.STEP_S)
+        assert len(coordinator.asked) == asked
+
+
+async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
+    monkeypatch.setattr(watch_module, "LIST_INTERVAL_S", 0.5)
+    one, two = Coordinator(names(0, 2)), Coordinator(names(2, 2))
+    two.is_hung = True
+    async with watching(one, two) as watch:
+        watch.set_interest(GroupInterest(True, frozenset(names(0, 4))))
+        await until(lambda: len(watch.view.details) == 2)
+        assert [group.name for group in watch.view.listed] == names(0, 2)
+        await until(lambda: watch.view.is_listed)
+        (fault,) = watch.view.faults
+        assert (fault.what, fault.where) == ("list of groups", "broker 2")
+        assert watch.view.stale_coordinators == {2}
+        two.is_hung = False
+        watch.refresh()
+        await until(lambda: len(watch.view.details) == 4 and not watch.view.faults)
+
+
+async def test_what_is_known_of_a_group_stays_until_its_new_coordinator_is_found() -> None:
+    coordinator = Coordinator(["g"])
+    async with watching(coordinator) as watch:
+        watch.set_interest(GroupInterest(True, frozenset({"g"})))
+        await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
+        moved = [{"group_id": "g", "error_code": ErrorCode.NOT_COORDINATOR}]
+        coordinator.answers[DESCRIBE] = NO_TAGS + response(DESCRIBE, 5, {"groups": moved})
+        coordinator.answers[OFFSET_FETCH] = NO_TAGS + response(OFFSET_FETCH, 8, {"groups": moved})
+        asked = coordinator.keys().count(LIST)
+        watch.refresh()
+        await until(lambda: coordinator.keys().count(LIST) > asked + 1)
+        assert (watch.view.details["g"].lag, watch.view.details["g"].reason) == (LAG, None)
+
+
+async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    for module in (group_lists, watch_module):
+        monkeypatch.setattr(module, "SETTLES_S", 0.05)
+    monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
+    one, two, three = Coordinator(["g"]), Coordinator([]), Coordinator([])
+    told: list[GroupsSnapshot] = []
+    async with watching(one, two, three, on_view=told.append) as watch:
+        watch.set_interest(GroupInterest(True, frozenset({"g"})))
+        await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
+        await until(lambda: watch.view.is_listed)
+        told.clear()
+        three.is_hung = True  # It loads its groups.
+        there = snapshot_of({2: two.address, 3: three.address}, leader=2)
+        watch.snapshot = lambda: there
+        watch.refresh()
+        await until(lambda: watch.view.stale_coordinators == {1} and two.keys().count(LIST) > 2)
+        three.answers[LIST] = Coordinator(["g"]).answers[LIST]
+        three.is_hung = False
+        await until(lambda: watch.view.by_name["g"].coordinator == 3)
+        assert [view for view in told if "g" not in view.by_name or "g" not in view.details] == []
+
+
+@pytest.mark.parametrize("most_partitions", [5_000, 9])
+async def test_groups_are_watched_that_nobody_looks_at(
+    monkeypatch: pytest.MonkeyPatch, most_partitions: int
+) -> None:
+    """Large ones by the dozen."""
+    monkeypatch.setattr(watch_module, "MAX_PARTITIONS_PER_REQUEST", most_partitions)
+    monkeypatch.setattr(schedule, "START_S", 0.0)
+    monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
+    monkeypatch.setattr(watch_module, "IDLE_STEP_S", 0.05)
+    for name in ("LEAST_ROUND_S", "LATE_ROUND_S"):
+        monkeypatch.setattr(watch_module, name, 3_600.0)
+    one, two = Coordinator(names(0, 120)), Coordinator(names(120, 3))
+    async with watching(one, two) as watch:
+        await until(lambda: len(watch.view.details) == 123)
+        assert {detail.lag for detail in watch.view.details.values()} == {LAG}
+        assert {detail.behind_s for detail in watch.view.details.values()} == {None}
+        asked = [*one.keys(), *two.keys()]
+        assert DESCRIBE not in asked
+        assert FETCH not in asked
+        assert asked.count(OFFSET_FETCH) == 3
+        assert asked.count(LIST_OFFSETS) == (6 if most_partitions > 9 else 84)
+
+
+async def test_a_group_out_of_sight_that_stands_still_is_looked_at_more_closely(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Who reads it, and since when its first unread record waits; of one that nobody reads that can wait."""
+    monkeypatch.setattr(schedule, "START_S", 0.0)
+    monkeypatch.setattr(lag, "MIN_WINDOW_S", 0.05)
+    for name in ("LEAST_ROUND_S", "LATE_ROUND_S", "IDLE_STEP_S"):
+        monkeypatch.setattr(watch_module, name, 0.1)
+    coordinator = Coordinator(["left", "read"])
+    groups = [
+        {"group_id": name, "protocol_type": "consumer", "group_state": state, "group_type": "classic"}
+        for name, state in (("left", "Empty"), ("read", "Stable"))
+    ]
+    coordinator.answers[LIST] = lambda asked: NO_TAGS + response(LIST, 5, {"groups": groups})
+    async with watching(coordinator) as watch:
+        await until(lambda: "read" in watch.view.details and watch.view.details["read"].seen is not None)
+        await until(lambda: watch.view.details["read"].behind_s is not None)
+        assert set(coordinator.described) == {"read"}
+        groups.append({**groups[0], "group_id": "new"})
+        await until(lambda: "new" in watch.view.details)
+
+
+async def test_lag_is_unknown_while_a_leader_does_not_say_where_its_partitions_end(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def silent(*_: object) -> None:
+        raise NoResponseError("broker 1 did not answer")
+
+    async with watching(Coordinator(["g"])) as watch:
+        watch.set_interest(GroupInterest(True, frozenset({"g"})))
+        await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
+        monkeypatch.setattr(watch_module, "fetch_lagging_ranges", silent)
+        watch.refresh()
+        await until(lambda: bool(watch.view.faults))
+        assert watch.view.details["g"].lag is None
+
+
+async def test_the_readers_of_a_topic_are_found_among_many_groups() -> None:
+    readers = frozenset(names(150, 3))
+    one, two = Coordinator(names(0, 250), readers=readers), Coordinator(names(250, 10), readers=frozenset())
+    async with watching(one, two) as watch:
+        watch.set_interest(GroupInterest(has_list=True, topic=TOPIC))
+        await until(lambda: watch.view.readers is not None and watch.view.readers.is_complete)
+        told = watch.view.readers
+        assert told is not None
+        assert (told.names, told.asked, told.of) == (readers, 260, 260)
+        assert one.keys().count(OFFSET_FETCH) == 3
+        watch.set_interest(GroupInterest(has_list=True))
+        await until(lambda: watch.view.readers is None)
+
+
+async def test_once_for_a_command() -> None:
+    readers = frozenset(names(1, 2))
+    one, two = Coordinator(names(0, 3), readers=readers), Coordinator(names(3, 2), readers=frozenset())
+    async with running(one, two):
+        brokers = {1: one.address, 2: two.address}
+        pool = pool_of(brokers)
+        reader = GroupReader(pool, snapshot_of(brokers), timeout_s=5)
+        groups = await reader.list_all()
+        assert list(groups) == names(0, 5)
+        details = await reader.details([groups[name] for name in names(1, 2)])
+        assert {name: detail.lag for name, detail in details.items()} == dict.fromkeys(names(1, 2), LAG)
+        assert [group.name for group in await reader.readers_of(TOPIC)] == names(1, 2)
+        await two.stop()
+        assert list(await reader.list_all()) == names(0, 3)
+        assert [fault.where for fault in reader.faults] == ["broker 2"]
+        await pool.close()
+
+
+async def test_records_are_read_of_the_groups_with_the_most_lag_alone(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(oneshot, "MAX_TIME_LAG_GROUPS", 2)
+    one = Coordinator(names(0, 5))
+    async with running(one):
+        brokers = {1: one.address}
+        pool = pool_of(brokers)
+        reader = GroupReader(pool, snapshot_of(brokers), timeout_s=5)
+        details = await reader.details(list((await reader.list_all()).values()))
+        assert sum(detail.behind_s is not None for detail in details.values()) == 2
+        assert {(detail.lag, detail.lost) for detail in details.values()} == {(LAG, 0)}
+        await pool.close()
+
+
+async def test_a_broker_that_is_back_has_no_fault_for_what_it_is_not_asked_any_more() -> None:
+    async with watching(Coordinator(names(0, 1)), Coordinator([])) as watch:
+        for kind in (JobKind.GROUPS, JobKind.ENDS, JobKind.RECORDS, JobKind.READERS):
+            watch._handle_job_failed(CoordinatorJob(kind, 2), "connection refused")
+        assert len(watch.view.faults) == 4
+        watch.set_interest(GroupInterest(has_list=True, groups=frozenset(names(0, 1))))
+        await until(lambda: watch.view.is_listed)
+        await until(lambda: watch.view.faults == ())
+
+
+async def test_members_of_streams_groups_hold_no_partition_that_their_topic_lacks() -> None:
+    tasks = {"active_tasks": [{"subtopology_id": "0", "partitions": list(range(5))}]}
+    tasks |= {"standby_tasks": [], "warmup_tasks": []}
+    members = [{"member_id": "m", "client_id": "app", "assignment": tasks, "target_assignment": tasks}]
+    topology = {"epoch": 1, "subtopologies": [{"subtopology_id": "0", "source_topics": [TOPIC, "unseen"]}]}
+    group = {"group_id": "g", "group_state": "Stable", "members": members, "topology": topology}
+    link = AnsweringLink({
+        ApiKey.STREAMS_GROUP_DESCRIBE: lambda _: {"groups": [group]},
+        ApiKey.OFFSET_FETCH: lambda _: {"groups": [{"group_id": "g", "topics": []}]},
+    })  # fmt: skip
+    listed = GroupListing("g", 1, GroupType.STREAMS, "streams", "Stable")
+    seen = (await read_groups(link, [listed], snapshot_of({}).topics))["g"].seen
+    assert seen is not None
+    assert seen.members[0].assigned == {TOPIC: (0, 1, 2), "unseen": (0, 1, 2, 3, 4)}

@@ -1,0 +1,367 @@
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Collection, Mapping
+
+import pytest
+
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.groups import store as book_module
+from ktui.adapters.groups.consumer_search import TopicConsumerSearch
+from ktui.adapters.groups.model import (
+    Committed,
+    GroupDescription,
+    GroupListing,
+    GroupType,
+    LagStatus,
+    Member,
+    PartitionOffset,
+)
+from ktui.adapters.groups.reading import GroupReport
+from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
+from ktui.adapters.groups.store import GroupStore
+from ktui.adapters.groups.unread import FirstRecord
+
+Ends = Mapping[TopicPartition, tuple[int, float]]
+
+
+def listed(name: str, coordinator: int = 1, state: str = "Stable") -> GroupListing:
+    return GroupListing(name, coordinator, GroupType.CLASSIC, "consumer", state)
+
+
+def take(
+    book: GroupStore,
+    name: str,
+    seen: GroupDescription | None,
+    offsets: CommittedOffsets,
+    reason: str | None = None,
+) -> None:
+    book.take_groups({name: GroupReport(seen, offsets, reason)}, 1.0)
+
+
+def take_ends(
+    book: GroupStore, name: str, ends: Ends, asked: Collection[TopicPartition] | None = None
+) -> None:
+    """All of them begin at 0."""
+    starts = dict.fromkeys(ends, 0)
+    book.take_ends(book.committed([name]), ends.keys() if asked is None else asked, ends, starts)
+
+
+def member(name: str, **topics: tuple[int, ...]) -> Member:
+    return Member(name, None, "client", "host", topics)
+
+
+def seen(name: str, *members: Member) -> GroupDescription:
+    return GroupDescription(name, "Stable" if members else "Empty", members, "range")
+
+
+def test_lag_of_what_was_committed_and_who_holds_what() -> None:
+    book = GroupStore()
+    ours = member("m", orders=(0, 2))
+    take(book, "g", seen("g", ours), {("orders", 0): Committed(5), ("orders", 1): Committed(7)})
+    detail = book.view.details["g"]
+    assert detail.lag is None
+    keys = book.keys_of("g")
+    assert keys == {("orders", 0), ("orders", 1), ("orders", 2)}
+    take_ends(book, "g", {("orders", 0): (9, 1.0), ("orders", 1): (9, 1.0), ("orders", 2): (3, 1.0)})
+    detail = book.view.details["g"]
+    assert [(p.index, p.committed, p.lag, p.member) for p in detail.parts or ()] == [
+        (0, 5, 4, ours),
+        (1, 7, 2, None),
+        (2, None, None, ours),
+    ]
+    assert (detail.lag, detail.trend, detail.status) == (6, None, None)
+
+
+def test_a_group_that_committed_beyond_the_end_has_no_lag_and_says_so() -> None:
+    book = GroupStore()
+    take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
+    take_ends(book, "g", {("t", 0): (9, 1.0), ("t", 1): (3, 1.0)})
+    detail = book.view.details["g"]
+    assert [(p.committed, p.end, p.lag, p.trend, p.status) for p in detail.parts or ()] == [
+        (5, 9, 4, None, None),
+        (10, 3, None, None, LagStatus.BEYOND_END),
+    ]
+    assert (detail.lag, detail.trend, detail.status) == (None, None, LagStatus.BEYOND_END)
+
+
+def test_what_is_committed_while_the_ends_are_asked_for_is_not_beyond_them() -> None:
+    book = GroupStore()
+    take(book, "g", None, {("t", 0): Committed(5)})
+    before = book.committed(["g"])
+    take(book, "g", None, {("t", 0): Committed(12)})
+    book.take_ends(before, {("t", 0)}, {("t", 0): (10, 1.0)}, {})
+    assert (book.view.details["g"].lag, book.view.details["g"].status) == (5, None)
+
+
+def test_the_lag_of_a_share_group_is_its_coordinators() -> None:
+    book = GroupStore()
+    take(book, "g", None, {("t", 0): Committed(5, told_lag=3)})
+    take_ends(book, "g", {("t", 0): (10, 1.0)})
+    (part,) = book.view.details["g"].parts or ()
+    assert (part.committed, part.end, part.lag) == (5, 10, 3)
+
+
+def test_status_trend_and_time_to_catch_up_after_a_while() -> None:
+    book = GroupStore()
+    for number in range(5):
+        take(book, "g", seen("g", member("m", t=(0,))), {("t", 0): Committed(20 * number)})
+        take_ends(book, "g", {("t", 0): (100 + 10 * number, 10.0 * number)})
+    detail = book.view.details["g"]
+    assert (detail.lag, detail.trend, detail.catch_up_s) == (60, -1.0, 60.0)
+    assert detail.status is LagStatus.OK
+
+
+def test_an_end_that_is_not_known_any_more_is_unknown_again() -> None:
+    book = GroupStore()
+    take(book, "g", None, {("t", 0): Committed(5)}, "not described")
+    take_ends(book, "g", {("t", 0): (6, 1.0)})
+    assert book.view.details["g"].lag == 1
+    take_ends(book, "g", {}, {("t", 0)})
+    assert book.view.details["g"].lag is None
+    assert book.view.details["g"].reason == "not described"
+
+
+def test_lag_stays_until_ends_are_told_that_are_newer_than_what_was_committed() -> None:
+    book = GroupStore()
+    take(book, "g", None, {("t", 0): Committed(500)})
+    take_ends(book, "g", {("t", 0): (2_000, 1.0)})
+    take(book, "g", None, {("t", 0): Committed(5_500)})
+    assert book.view.details["g"].lag == 1_500
+    take_ends(book, "g", {("t", 0): (7_100, 6.0)})
+    assert book.view.details["g"].lag == 1_600
+
+
+def test_details_of_long_ago_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 100)
+    book = GroupStore()
+    for number in range(110):
+        take(book, f"g{number}", None, {("t", 0): Committed(5)})
+    assert len(book.view.details) <= 100
+    assert "g0" not in book.view.details
+    assert "g109" in book.view.details
+
+
+def test_a_group_that_is_deleted_takes_its_details_along() -> None:
+    book = GroupStore()
+    book.take_list(1, (listed("a"), listed("b")), [1])
+    for name in ("a", "b"):
+        take(book, name, None, {("t", 0): Committed(5)})
+    asked = book.committed(["a", "b"])
+    book.take_list(1, (listed("b"),), [1])
+    book.take_ends(asked, {("t", 0)}, {("t", 0): (10, 1.0)}, {("t", 0): 0})
+    assert book.view.details.keys() == {"b"}
+
+
+def test_what_is_told_in_turn_is_shown_with_its_ends() -> None:
+    book = GroupStore()
+    book.take_list(1, (listed("a", state="Empty"),), [1])
+    book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, 1.0, shows=False)
+    assert not book.view.details
+    for at in (0.0, 60.0):
+        take_ends(book, "a", {("t", 0): (10, at)})
+    detail = book.view.details["a"]
+    assert (detail.lag, detail.status, [lag for _, lag in detail.past]) == (5, LagStatus.STOPPED, [5])
+
+
+def test_a_screen_that_is_opened_after_ten_minutes_shows_ten_minutes(monkeypatch: pytest.MonkeyPatch) -> None:
+    book, now = GroupStore(), 1_000_000.0
+    book.take_list(1, (listed("a", state="Empty"),), [1])
+    for minute in range(15):
+        monkeypatch.setattr(time, "time", lambda at=now + 60 * minute: at)
+        book.take_groups({"a": GroupReport(None, {("t", 0): Committed(5)})}, time.time(), shows=False)
+        take_ends(book, "a", {("t", 0): (10 + minute, 60.0 * minute)})
+    assert [lag for _, lag in book.view.details["a"].past] == list(range(10, 20))
+
+
+def test_the_first_unread_record_is_asked_for_once_while_the_group_stands_still() -> None:
+    book = GroupStore()
+    take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
+    now = time.monotonic()
+    take_ends(book, "g", {("t", 0): (10, now - 1), ("t", 1): (10, now - 1)})
+    place = PartitionOffset("t", 0, 5)
+    assert book.offsets_to_fetch(["g"]) == {place}
+    written_ms = round(1_000 * (time.time() - 90))
+    book.take_records(["g"], {place: FirstRecord(5, written_ms, 10)})
+    detail = book.view.details["g"]
+    assert detail.behind_s == pytest.approx(90, abs=2)
+    assert [part.behind_s for part in detail.parts or ()] == [detail.behind_s, 0.0]
+    take_ends(book, "g", {("t", 0): (12, now), ("t", 1): (10, now)})
+    assert book.offsets_to_fetch(["g"]) == set()
+
+
+def test_no_record_is_asked_for_where_the_end_was_watched() -> None:
+    book, now = GroupStore(), time.monotonic()
+    for end, at in ((100, now - 10), (200, now - 5), (300, now)):
+        take(book, "g", None, {("t", 0): Committed(150)})
+        take_ends(book, "g", {("t", 0): (end, at)})
+    assert book.offsets_to_fetch(["g"]) == set()
+    assert book.view.details["g"].behind_s == pytest.approx(7.5, abs=1)
+
+
+def test_ends_of_transactions_are_no_lag() -> None:
+    book = GroupStore()
+    take(book, "g", None, {("t", 0): Committed(5)})
+    take_ends(book, "g", {("t", 0): (6, 1.0)})
+    (place,) = book.offsets_to_fetch(["g"])
+    book.take_records(["g"], {place: FirstRecord(6, None, 6)})
+    detail = book.view.details["g"]
+    assert (detail.lag, detail.behind_s, detail.status) == (0, 0.0, LagStatus.OK)
+    take_ends(book, "g", {("t", 0): (8, 2.0)})
+    assert book.view.details["g"].lag == 3
+
+
+def test_who_reads_committed_records_waits_for_the_end_of_a_transaction() -> None:
+    book = GroupStore()
+    take(book, "g", None, {("t", 0): Committed(5)})
+    take_ends(book, "g", {("t", 0): (9, 1.0)})
+    (place,) = book.offsets_to_fetch(["g"])
+    book.take_records(["g"], {place: FirstRecord(5, 1_000, 5)})
+    assert book.view.details["g"].status is LagStatus.OPEN_TRANSACTION
+
+
+def test_readers_as_they_are_found_and_again() -> None:
+    readers = TopicConsumerSearch("t")
+    readers.begin(1)
+    readers.add(1, 10, {"a"}, None)
+    told = readers.result({1: 12, 2: 3})
+    assert (told.names, told.asked, told.of, told.is_complete) == ({"a"}, 10, 15, False)
+    readers.add(1, 2, {"b"}, "no right")
+    readers.end(1)
+    readers.begin(2)
+    readers.end(2)
+    told = readers.result({1: 12, 2: 3})
+    assert (told.names, told.asked, told.is_complete, told.reasons) == ({"a", "b"}, 15, True, ("no right",))
+    readers.begin(1)
+    readers.add(1, 12, {"b"}, None)
+    assert readers.result({1: 12, 2: 3}).names == {"a", "b"}
+    readers.end(1)
+    assert readers.result({1: 12, 2: 3}).names == {"b"}
+
+
+@pytest.mark.thorough
+def test_partitions_of_topics_that_come_and_go_are_forgotten() -> None:
+    book = GroupStore()
+    book.take_list(1, (listed("g"),), [1])
+    kept = set()
+    for day in range(5_000):
+        key = (f"tmp-{day}", 0)
+        take(book, "g", None, {key: Committed(1)})
+        take_ends(book, "g", {key: (5, float(day))})
+        kept.add(book._ranges.count)
+    assert max(kept) <= 1_100
+    assert {len(table) for table in (book._reports, book._series, book._series["g"])} == {1}
+
+
+def test_groups_and_coordinators_that_come_and_go_leave_nothing_behind() -> None:
+    book, now = GroupStore(), time.monotonic()
+    for number in range(3_000):
+        name, broker = f"g-{number}", number // 10
+        book.take_list(broker, (listed(name, broker),), [broker], now + 10 * number)
+        take(book, name, None, {("t", number): Committed(1)})
+        take_ends(book, name, {("t", number): (5, float(number))})
+    tables = [book.view.by_name, book.view.details, book._reports, book._series, *vars(book._lists).values()]
+    assert max(len(table) for table in tables if isinstance(table, Mapping)) <= 2
+    assert book._ranges.count <= 1_100
+
+
+def test_a_group_that_is_larger_than_all_may_be_is_shown(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(book_module, "MAX_CACHED_PARTITIONS", 10)
+    book = GroupStore()
+    for name in ("one", "two"):
+        take(book, name, None, {("t", index): Committed(5) for index in range(11)})
+        assert name in book.view.details
+    assert book.view.details.keys() == {"two"}
+    book.in_sight = frozenset({"two", "three"})
+    take(book, "three", None, {("t", index): Committed(5) for index in range(11)})
+    assert book.view.details.keys() == {"two", "three"}
+
+
+def test_what_a_round_tells_does_not_take_the_members_from_a_group_in_sight() -> None:
+    book = GroupStore()
+    book.in_sight = frozenset({"g"})
+    ours = seen("g", member("m", t=(0,)))
+    take(book, "g", ours, {("t", 0): Committed(5)})
+    book.take_groups({"g": GroupReport(None, {("t", 0): Committed(4)})}, 2.0, shows=False)
+    take_ends(book, "g", {("t", 0): (10, 1.0)})
+    assert (book.view.details["g"].seen, book.view.details["g"].lag) == (ours, 5)
+
+
+def test_after_the_machine_has_slept_ages_and_paces_begin_anew(monkeypatch: pytest.MonkeyPatch) -> None:
+    clocks = [1_000.0, 1_700_000_000.0]
+    monkeypatch.setattr(time, "monotonic", lambda: clocks[0])
+    monkeypatch.setattr(time, "time", lambda: clocks[1])
+    book, place = GroupStore(), PartitionOffset("t", 0, 5)
+
+    def look(passed_s: float, slept_s: float = 0.0, end: int = 10) -> float | None:
+        clocks[0], clocks[1] = clocks[0] + passed_s, clocks[1] + passed_s + slept_s
+        take(book, "g", None, {("t", 0): Committed(5)})
+        take_ends(book, "g", {("t", 0): (end, clocks[0])})
+        if book.offsets_to_fetch(["g"]):
+            book.take_records(["g"], {place: FirstRecord(5, 1_700_000_000_000 - 60_000, 10)})
+        return book.view.details["g"].behind_s
+
+    assert look(0) == 60
+    assert look(40) == 100
+    assert look(5, slept_s=8 * 3_600, end=1_000_000) == 8 * 3_600 + 105
+    assert book.view.details["g"].trend is None
+
+
+def test_readers_that_a_broker_told_which_is_gone_stay_until_the_others_were_asked() -> None:
+    readers = TopicConsumerSearch("t")
+    for broker, name in ((1, "a"), (2, "b")):
+        readers.begin(broker)
+        readers.add(broker, 1, {name}, None)
+        readers.end(broker)
+    assert readers.result({2: 2}).names == {"a", "b"}
+    readers.begin(2)
+    readers.add(2, 2, {"b"}, None)
+    readers.end(2)
+    assert readers.result({2: 2}).names == {"b"}
+
+
+async def test_what_is_told_without_a_pause_is_shown_now_and_then() -> None:
+    book, seen = GroupStore(), []
+
+    def look(number: int) -> Steps[None]:
+        yield
+        yield from book.groups_in_steps(
+            {"g": GroupReport(None, {("t", 0): Committed(number)})}, float(number)
+        )
+        seen.append(book.view.revision)
+
+    await asyncio.gather(*(book.write(look(number)) for number in range(1, 21)))
+    (part,) = book.view.details["g"].parts or ()
+    assert part.committed == 20
+    assert 3 <= len(set(seen)) <= 6
+
+
+async def test_a_writer_that_was_cancelled_while_it_waited_delays_nothing() -> None:
+    book = GroupStore()
+
+    def look(number: int) -> Steps[None]:
+        yield
+        yield from book.groups_in_steps(
+            {"g": GroupReport(None, {("t", 0): Committed(number)})}, float(number)
+        )
+
+    first, second = (asyncio.create_task(book.write(look(number))) for number in (1, 2))
+    await asyncio.sleep(0)
+    second.cancel()
+    await asyncio.wait((first, second))
+    await book.write(look(3))
+    assert [part.committed for part in book.view.details["g"].parts or ()] == [3]
+
+
+@pytest.mark.parametrize(("first_record", "lost"), [(6, 0), (5, 1)], ids=["marker", "record"])
+def test_an_expired_transaction_marker_is_no_lost_record(first_record: int, lost: int) -> None:
+    book, key = GroupStore(), ("t", 0)
+    take(book, "g", None, {key: Committed(5)})
+    take_ends(book, "g", {key: (6, time.monotonic())})
+    (place,) = book.offsets_to_fetch(["g"])
+    book.take_records(["g"], {place: FirstRecord(first_record, None, 6)})
+    for _ in range(2):
+        book.take_ends(book.committed(["g"]), [key], {key: (6, time.monotonic())}, {key: 6})
+    assert book.view.details["g"].lost == lost

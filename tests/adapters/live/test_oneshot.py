@@ -1,0 +1,154 @@
+"""The one picture of a command: whole before it is shown."""
+
+from __future__ import annotations
+
+import asyncio
+from types import SimpleNamespace
+from typing import Any, cast
+
+import pytest
+
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.cluster.events import (
+    BrokersChanged,
+    ClusterIdentified,
+    ControllerChanged,
+    SourceName,
+    Stamp,
+    TopicsReplaced,
+)
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Controller, Mode, ReadFailure
+from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.live.connect import LiveCluster
+from ktui.adapters.live.oneshot import OpenCluster, require_topics
+from ktui.adapters.live.poll_source import PollSource
+from ktui.adapters.live.state_publisher import StatePublisher
+from tests.adapters.cluster.clusters import state
+from tests.adapters.polling.poll_states import NowherePool
+from tests.support.patience import PATIENCE_S
+
+AT = Stamp(SourceName.ZOOKEEPER, 1.0)
+POLLED = Stamp(SourceName.POLL, 1.0)
+
+
+class SlowZooKeeper:
+    """Tells of the controller after somebody looked at what there was before."""
+
+    name = SourceName.ZOOKEEPER
+    has_read_members = False
+
+    def __init__(self) -> None:
+        self._looked_at = asyncio.Event()
+
+    async def run(self, sink: EventSink) -> None:
+        brokers = [Broker(1, "one", 9092, None, BrokerState.UP)]
+        sink([
+            ClusterIdentified(AT, "id", Mode.ZOOKEEPER, None),
+            BrokersChanged(AT, brokers),
+            TopicsReplaced(AT, [], [], is_complete=True),
+        ])  # fmt: skip
+        self._looked_at.clear()
+        await self._looked_at.wait()
+        sink([ControllerChanged(AT, Controller(1, 7, "zookeeper", "one:9092"))])
+        self.has_read_members = True
+        await asyncio.Event().wait()
+
+    def last_error(self) -> str | None:
+        self._looked_at.set()
+        return None
+
+    def wrong_cluster(self) -> str | None:
+        return None
+
+
+def opened_by_hand(cluster: Any) -> OpenCluster:
+    changed = asyncio.Event()
+    cluster.pictures = StatePublisher(lambda picture: changed.set())
+    cluster.run = lambda **wanted: LiveCluster.run(cluster, **wanted)
+    return OpenCluster(cluster, changed)
+
+
+async def test_the_controller_that_zookeeper_names_is_waited_for() -> None:
+    zookeeper = SlowZooKeeper()
+
+    async def nothing() -> None: ...
+
+    state = SimpleNamespace(is_kind_told=True, log=SimpleNamespace(is_pending=False))
+    settings = SimpleNamespace(has_failed=False)
+    poll = SimpleNamespace(first_round=nothing, last_error=lambda: None, state=state, settings=settings)
+    poll.controller = SimpleNamespace(foreign={})
+    cluster: Any = SimpleNamespace(
+        sources=[zookeeper],
+        zookeeper=zookeeper,
+        poll=poll,
+        target=ConnectionConfig(),
+        close=nothing,
+        last_error=lambda: None,
+    )
+    opened = opened_by_hand(cluster)
+    try:
+        async with asyncio.timeout(PATIENCE_S):
+            controller = (await opened.snapshot()).controller
+        assert controller is not None
+        assert (controller.epoch, controller.source) == (7, "zookeeper")
+    finally:
+        await opened.close()
+
+
+class SlowSettings:
+    """A source that has told of brokers and topics, and of the settings of none."""
+
+    name = SourceName.POLL
+
+    async def run(self, sink: EventSink) -> None:
+        sink([
+            ClusterIdentified(POLLED, "id", Mode.KRAFT, None),
+            BrokersChanged(POLLED, [Broker(1, "one", 9092, None, BrokerState.UP)]),
+            TopicsReplaced(POLLED, [state("orders"), state("payments")], [], is_complete=True),
+        ])  # fmt: skip
+        await asyncio.Event().wait()
+
+
+@pytest.mark.parametrize("is_held", [False, True])
+async def test_when_time_is_up_what_is_missing_is_named(is_held: bool) -> None:
+    pool = cast(BrokerPool, NowherePool())
+    pool.security = PLAINTEXT  # type: ignore[misc]
+    polling = PollSource(ConnectionConfig(), pool, pool)
+    for question in (polling.brokers, polling.kind, polling.topics, polling.log_dirs):
+        question.first_round.set()
+    polling.controller.is_decided.set()
+    polling.settings.on_names(["orders", "payments"], [], [])
+    polling.last_error = lambda: None  # type: ignore[method-assign]
+    polling.state.is_kind_told = True
+    target = ConnectionConfig(timeout_s=0.01)
+    cluster: Any = SimpleNamespace(sources=[SlowSettings()], zookeeper=None, poll=polling, target=target)
+    cluster.close, cluster.last_error = _nothing, lambda: None
+    opened = opened_by_hand(cluster)
+    opened._publisher.is_held = lambda: is_held
+    try:
+        async with asyncio.timeout(PATIENCE_S):
+            snapshot = await opened.snapshot()
+    finally:
+        await opened.close()
+    assert snapshot.is_partial
+    assert {(fault.what, fault.where): fault.reason for fault in snapshot.faults} == {
+        ("reassignments", "cluster"): "timed out after 0.01 s; increase --timeout",
+        (
+            "min.insync.replicas",
+            "topics",
+        ): "timed out after 0.01 s with 2 topics left; increase --timeout",
+    }
+
+
+def test_topics_that_were_not_read_are_not_taken_for_none() -> None:
+    whole = ClusterSnapshot(is_loaded=True)
+    assert require_topics(whole) is whole
+    late = ClusterSnapshot(faults=(ReadFailure("topics", "cluster", "time ran out", 1.0),))
+    with pytest.raises(NoResponseError, match="the topics could not be read: time ran out"):
+        require_topics(late)
+
+
+async def _nothing() -> None: ...

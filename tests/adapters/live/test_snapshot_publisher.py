@@ -1,0 +1,51 @@
+"""The snapshots of one-shot commands are those of the console."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from tests.adapters.cluster.histories import history, picture
+
+
+@pytest.mark.parametrize("seed", range(5))
+async def test_snapshots_lack_only_the_unclean_elections_that_the_timeline_detects(seed: int) -> None:
+    maker, reducer = SnapshotPublisher(), TimelineReducer()
+    for batch in history(seed):
+        maker(batch)
+        maker.flush()
+        assert picture(maker.snapshot()) == picture(replace(reducer.apply(batch), unclean_elections={}))
+
+
+async def test_events_are_reduced_without_a_flush() -> None:
+    changed = asyncio.Event()
+    maker = SnapshotPublisher(changed.set)
+    for batch in history(1):
+        maker(batch)
+    await changed.wait()
+    assert maker.snapshot().is_loaded
+
+
+async def test_a_snapshot_that_lost_events_is_never_returned_as_complete() -> None:
+    failed = asyncio.Event()
+
+    class FailsOnce(SnapshotReducer):
+        def apply(self, events: Sequence[ClusterEvent]) -> ClusterSnapshot:
+            if not failed.is_set():
+                failed.set()
+                raise ZeroDivisionError
+            return super().apply(events)
+
+    maker = SnapshotPublisher(reducer=FailsOnce())
+    maker([event for batch in history(1) for event in batch])
+    await failed.wait()
+    with pytest.raises(ZeroDivisionError):
+        maker.flush()

@@ -1,0 +1,99 @@
+"""One list: what explains what, since when, and the worst first."""
+
+from __future__ import annotations
+
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemTracker, link_causes
+
+BROKER = Problem(ProblemKind.BROKER_MISSING, ProblemSubject(broker=3), Severity.AMBER, 50.0)
+STUCK = Problem(
+    ProblemKind.GROUP_STUCK,
+    ProblemSubject(group="reports"),
+    Severity.RED,
+    60.0,
+    may_follow_from=("broker-missing:3",),
+)
+
+
+def test_keys_name_kind_and_thing():
+    full = Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=2, place="/var/kafka"), Severity.RED)
+    assert (BROKER.key, STUCK.key, full.key) == (
+        "broker-missing:3",
+        "group-stuck:reports",
+        "disk-full:2:/var/kafka",
+    )
+
+
+def test_what_is_explained_counts_for_nothing_and_makes_its_cause_as_severe():
+    view = ProblemTracker().take([STUCK, BROKER], (), now=100.0)
+    cause, effect = view.problems
+    assert (cause.kind, cause.severity, cause.explained_by) == (
+        ProblemKind.BROKER_MISSING,
+        Severity.RED,
+        None,
+    )
+    assert effect.explained_by == "broker-missing:3"
+    assert view.counted_problems == (cause,)
+
+
+def test_two_that_would_explain_each_other_are_not_both_gone():
+    one = Problem(
+        ProblemKind.NO_CONTROLLER, ProblemSubject(), Severity.RED, may_follow_from=("broker-missing:3",)
+    )
+    other = Problem(
+        ProblemKind.BROKER_MISSING,
+        ProblemSubject(broker=3),
+        Severity.AMBER,
+        may_follow_from=("no-controller",),
+    )
+    told = link_causes([one, other])
+    assert [problem.explained_by for problem in told] == ["broker-missing:3", None]
+
+
+def test_red_first_then_what_stops_most_partitions():
+    behind = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="billing"), Severity.AMBER)
+    few = Problem(
+        ProblemKind.BROKER_MISSING, ProblemSubject(broker=1), Severity.RED, effect=ProblemImpact(offline=1)
+    )
+    many = Problem(
+        ProblemKind.BROKER_MISSING,
+        ProblemSubject(broker=2),
+        Severity.RED,
+        effect=ProblemImpact(refuse_writes=9),
+    )
+    view = ProblemTracker().take([behind, few, many], (), now=1.0)
+    assert [problem.about.broker for problem in view.problems] == [2, 1, None]
+
+
+def test_without_a_witness_it_has_been_there_since_it_was_seen_at_least():
+    book = ProblemTracker()
+    unseen = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
+    first = book.take([unseen], (), now=10.0)
+    assert (first.problems[0].since, first.problems[0].is_at_least) == (10.0, True)
+    assert book.take([unseen], (), now=20.0) is first
+    assert book.take([], (), now=30.0).problems == ()
+    assert book.take([unseen], (), now=40.0).problems[0].since == 40.0
+
+
+def test_nothing_is_wrong_since_a_later_moment():
+    """In a recording one goes back as well."""
+    book = ProblemTracker()
+    unseen = Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=2, place="/var/kafka"), Severity.RED)
+    assert [book.take([unseen], (), now=now).problems[0].since for now in (30.0, 40.0, 20.0, 50.0)] == [
+        30.0, 30.0, 20.0, 20.0,
+    ]  # fmt: skip
+
+
+def test_well_is_only_what_was_looked_at():
+    book = ProblemTracker()
+    assert not NOT_CHECKED.is_healthy
+    assert not book.take([], ("topics",), now=1.0).is_healthy
+    assert book.take([], (), now=2.0).is_healthy
+
+
+def test_since_when_a_group_is_in_trouble_is_not_known_by_when_it_was_seen_first():
+    book = ProblemTracker()
+    unseen = Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="reports"), Severity.RED)
+    assert book.take([unseen], (), now=100.0).group_since("reports") is None
+    losing = Problem(ProblemKind.GROUP_LOSING_RECORDS, ProblemSubject(group="reports"), Severity.RED, 120.0)
+    assert book.take([unseen, losing], (), now=130.0).group_since("reports") == 120.0

@@ -1,0 +1,35 @@
+from __future__ import annotations
+
+from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.rates.sampling.leader_batch import build_leader_batches
+from ktui.adapters.rates.sampling.offsets_requests import build_offset_requests
+from ktui.adapters.rates.tracker import TopicRateTracker
+from tests.adapters.rates.sampling.leaders import topic
+
+LARGE = [topic("large", (1,) * 12_000), topic("two", (1, 2, -1, 2))]
+EXPECTED = {("large", index) for index in range(12_000)} | {("two", 0), ("two", 1), ("two", 3)}
+
+
+def test_no_request_asks_for_more_than_it_should_and_every_leader_is_asked_for_its_own() -> None:
+    by_leader = run_steps_sync(build_offset_requests(LARGE))
+    asked = [request.entries for requests in by_leader.values() for request in requests]
+    partitions = [(name, index) for entries in asked for name, indexes in entries for index in indexes]
+    assert len(partitions) == len(set(partitions))
+    assert set(partitions) == EXPECTED
+    assert max(sum(len(indexes) for _, indexes in entries) for entries in asked) <= MAX_PARTITIONS_PER_REQUEST
+    assert [list(entries) for entries in (by_leader[2][0].entries,)] == [[("two", (1, 3))]]
+
+
+def test_the_same_for_topics_that_are_asked_for_again_and_again() -> None:
+    shares = run_steps_sync(build_leader_batches(map(TopicRateTracker, LARGE)))
+    sizes = [(share.leader, sum(len(i) for _, i in share.request.entries)) for share in shares]
+    assert sorted(sizes) == [(1, 2001), (1, 5000), (1, 5000), (2, 2)]
+    found = {(n, i) for share in shares for n, indexes in share.request.entries for i in indexes}
+    assert found == EXPECTED
+
+
+def test_the_bytes_of_a_request_are_made_once() -> None:
+    share = run_steps_sync(build_leader_batches([TopicRateTracker(LARGE[1])]))[0]
+    assert share.request.body(9) is share.request.body(9)
+    assert share.request.body(9) != share.request.body(5)

@@ -1,0 +1,182 @@
+"""Groups, connectors and what is wrong are played as they were shown."""
+
+from __future__ import annotations
+
+import json
+import random
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters import recordings
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.schedule import PARTITIONS_PER_S
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.recordings.derived import codec
+from ktui.adapters.recordings.derived.codec import UNREADABLE, DerivedState, DerivedStateWriter
+from ktui.adapters.recordings.derived.group_codec import decode_group, encode_group
+from ktui.adapters.recordings.derived.pacing import BURST_S, GroupPacer
+from ktui.adapters.recordings.payload import Blobs
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.timeline.kinds import EventKind as Happening
+from tests.adapters.cluster.histories import BEGAN
+from tests.adapters.recordings.derived.recorded_cluster import (
+    RecordedCluster,
+    connectors,
+    group,
+    groups,
+    incident,
+    told,
+)
+
+
+def wrong(player: Player) -> list[str]:
+    problems = player.shown.problems()
+    assert problems is not None
+    return [each.key for each in problems.counted_problems if each.about.group or each.about.connector]
+
+
+def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
+    rng, cluster, there = random.Random(3), RecordedCluster(tmp_path / "r"), dict[str, GroupDetail]()
+    for second in range(130):
+        name = f"group-{rng.randrange(12)}"
+        there.pop(name, None)
+        if rng.random() < 0.8:
+            there[name] = group(name, cluster.now, partitions=rng.randrange(30), is_stuck=rng.random() < 0.3)
+        view = groups(*there.values())
+        if second % 50 > 40:
+            silent = (ReadFailure("list", "broker 1", "no answer", BEGAN),)
+            view = replace(view, faults=silent, stale_coordinators=frozenset({1}))
+        cluster.second(groups=view, connectors=connectors(has_failed=second % 30 > 20))
+    cluster.close()
+    tape = Recording(tmp_path / "r")
+    assert len(tape.index.chapters) > 2
+    player = Player(tape)
+    for at, lived in rng.sample(cluster.lived, 10):
+        player.seek(at)
+        problems = player.shown.problems()
+        assert told(player.shown.groups()) == told(lived.groups)
+        assert player.shown.connectors() == lived.connectors
+        assert problems is not None
+        assert (problems.problems, problems.not_known) == (lived.problems.problems, lived.problems.not_known)
+    kinds = {problem.kind for _, lived in cluster.lived for problem in lived.problems.problems}
+    assert {ProblemKind.GROUP_STUCK, ProblemKind.TASK_FAILED} <= kinds
+
+
+def test_a_chapter_needs_nothing_before_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ktui.adapters.recordings.player.HISTORY_S", 0.0)
+    cluster = incident(tmp_path / "r")
+    tape = Recording(tmp_path / "r")
+    player, at = Player(tape), tape.index.chapters[1].at
+    player.seek(at)
+    lived = dict(cluster.lived)[at]
+    assert (told(player.shown.groups()), player.shown.connectors()) == (told(lived.groups), lived.connectors)
+    assert wrong(player) == ["task-failed:warehouse"]
+
+
+@pytest.mark.parametrize(
+    "changed",
+    [{"parts": None}, {"parts": ()}, {"seen": None}, {"reason": "not permitted", "is_partial": True}],
+    ids=str,
+)
+def test_what_is_not_known_of_a_group_stays_so(changed: dict[str, object]) -> None:
+    detail = replace(group("g", BEGAN), **changed)  # type: ignore[arg-type]
+    again = decode_group(json.loads(json.dumps(encode_group(detail))))
+    assert told(groups(again)) == told(groups(detail))
+
+
+def test_what_the_profile_ignores_is_not_wrong_in_the_replay(tmp_path: Path) -> None:
+    cluster = RecordedCluster(tmp_path / "r")
+    cluster.judge.limits = ProblemLimits(ignore=("group-stuck:nightly",))
+    cluster.second(groups=groups(*(group(name, BEGAN, is_stuck=True) for name in ("nightly", "reports"))))
+    cluster.close()
+    assert wrong(Player(Recording(tmp_path / "r"))) == ["group-stuck:reports"]
+
+
+def test_problems_of_groups_and_connectors_are_jumped_to_and_on_the_timeline(tmp_path: Path) -> None:
+    incident(tmp_path / "r")
+    player = Player(Recording(tmp_path / "r"))
+    assert player.find_next_problem()
+    assert (player.at - BEGAN, wrong(player)) == (20, ["group-stuck:reports"])
+    assert player.find_next_problem()
+    assert (player.at - BEGAN, wrong(player)) == (40, ["group-stuck:reports", "task-failed:warehouse"])
+    assert [story.entry(0).kind for story in player.timeline()] == [Happening.CONNECTOR_FAILED]
+    assert player.step()
+    assert (player.at - BEGAN, wrong(player)) == (60, ["task-failed:warehouse"])
+    assert player.step_back()
+    assert player.at - BEGAN == 40
+
+
+def test_no_setting_of_a_connector_is_written() -> None:
+    [sink] = connectors(has_failed=True).connectors or ()
+    config: dict[str, str | Secret] = {"connection.password": Secret("planted-1"), "harmless": "planted-2"}
+    writer, blobs = DerivedStateWriter(), Blobs()
+    news = writer.encode_delta(
+        ClusterState(connectors=ConnectorsSnapshot((replace(sink, config=config),))), blobs, 0.0
+    )
+    written = json.dumps([news, writer.encode_full(blobs)]).encode() + b"".join(blobs)
+    assert b"warehouse" in written
+    assert b"planted" not in written
+
+
+def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    decoded: list[object] = []
+    monkeypatch.setattr(codec, "decode_group", lambda plain: (decoded.append(plain), decode_group(plain))[1])
+    writer, state = DerivedStateWriter(), DerivedState()
+    quiet = [group(f"quiet-{number}", BEGAN) for number in range(20)]
+    for second in range(50):
+        blobs = Blobs()
+        state.apply_delta(
+            writer.encode_delta(
+                ClusterState(groups=groups(*quiet, group("z", BEGAN + second))), blobs, second
+            ),
+            blobs,
+        )
+        assert len(blobs) == (1 if second else 42)
+    assert state.groups() is state.groups()
+    assert len(decoded) == 21
+
+
+def test_a_problem_of_a_later_ktui_is_not_taken_for_well() -> None:
+    problems = ProblemsSnapshot((Problem(ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED),))
+    blobs, state = Blobs(), DerivedState()
+    written = DerivedStateWriter().encode_delta(ClusterState(problems=problems), blobs, 0.0)
+    state.apply_delta(written, [blob.replace(b"disk-full", b"on-fire") for blob in blobs])
+    played = state.problems()
+    assert played is not None
+    assert (played.problems, played.not_known, played.is_healthy) == ((), (UNREADABLE,), False)
+
+
+def test_a_recording_from_before_has_none_of_them() -> None:
+    player = Player(Recording(Path(recordings.__file__).with_name("demo.ktui")))
+    player.seek(player.tape.ends_at)
+    assert player.snapshot.brokers
+    assert (player.shown.groups(), player.shown.connectors()) == (EMPTY_GROUPS, CONNECT_NOT_CONFIGURED)
+    assert player.shown.problems() is None
+
+
+def test_groups_that_are_read_all_the_time_are_written_in_turn_and_one_that_gets_stuck_at_once() -> None:
+    pacer, made = GroupPacer(), group("any", BEGAN, partitions=99)
+    count, before = 0, dict[str, GroupDetail]()
+    for second in range(40):
+        read = {f"g{n}": replace(made, name=f"g{n}", read_at=second) for n in range(30)}
+        if second == 39:
+            read["g7"] = group("g7", second, is_stuck=True)
+        written = {detail.name: detail for detail in pacer.throttle(read, second)}
+        count += sum(detail is not before.get(name) for name, detail in written.items()) if second else 0
+        before = written
+    assert 100 * count <= (BURST_S + 40) * PARTITIONS_PER_S
+    assert min(detail.read_at or 0 for detail in before.values()) >= 39 - 3_000 / PARTITIONS_PER_S
+    assert (before["g7"], pacer.is_behind) == (read["g7"], True)
+    assert set(pacer.throttle(read, 60)) == set(read.values())

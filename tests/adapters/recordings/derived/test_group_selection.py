@@ -1,0 +1,33 @@
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.recordings.derived.group_selection import (
+    MAX_GROUPS,
+    MAX_PARTITIONS,
+    recorded_topic_consumers,
+    select_groups,
+)
+from tests.adapters.recordings.derived.recorded_cluster import group, groups
+
+
+def test_a_group_that_is_stuck_is_looked_at_however_many_there_are() -> None:
+    view = groups(*(group(f"g{number:03}", 0.0, partitions=1) for number in range(2 * MAX_GROUPS)))
+    stuck = ProblemsSnapshot((Problem(ProblemKind.GROUP_STUCK, ProblemSubject(group="g099"), Severity.RED),))
+    names = select_groups(view, stuck).groups
+    assert (len(names), "g099" in names, "g098" in names) == (MAX_GROUPS, True, False)
+
+
+def test_a_very_large_group_is_left_to_its_turn() -> None:
+    view = groups(group("a", 0.0, partitions=MAX_PARTITIONS + 1), group("b", 0.0))
+    assert select_groups(view, ProblemsSnapshot()).groups == {"b"}
+
+
+def test_readers_are_not_said_to_be_all_while_a_group_was_not_read() -> None:
+    view = groups(group("a", 0.0), replace(group("b", 0.0), parts=None))
+    readers = recorded_topic_consumers("topic-1", view)
+    assert (readers.names, readers.asked, readers.of, readers.is_complete) == ({"a"}, 1, 2, False)
+    none = recorded_topic_consumers("topic-2", groups(group("a", 0.0)))
+    assert (none.names, none.is_complete) == (frozenset(), True)

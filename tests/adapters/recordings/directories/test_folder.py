@@ -1,0 +1,256 @@
+"""Weeks in a folder: files roll over, old ones go, and all are played as one."""
+
+from __future__ import annotations
+
+import errno
+import shutil
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.recordings import writer
+from ktui.adapters.recordings.directories.files import list_recordings
+from ktui.adapters.recordings.directories.locations import cluster_directory, locate_recordings
+from ktui.adapters.recordings.directories.tape import DirectoryTape, open_directory_tape
+from ktui.adapters.recordings.directories.writer import (
+    FILE_DURATION_S,
+    RecordingDirectory,
+    RecordingRetention,
+)
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.timeline.kinds import EventKind
+from tests.adapters.recordings.derived.recorded_cluster import (
+    RecordedCluster,
+    connectors,
+    group,
+    groups,
+    told,
+)
+
+MIDNIGHT: Final = 1_700_006_400.0
+DAY_S: Final = 86_400.0
+USUAL: Final = RecordingRetention()
+
+
+def cluster_in(folder: Path, now: float = MIDNIGHT, keeping: RecordingRetention = USUAL) -> RecordedCluster:
+    return RecordedCluster(folder, store=RecordingDirectory(folder, keeping), now=now)
+
+
+def go_on(cluster: RecordedCluster, times: int, *, each_s: float = 1.0, partitions: int = 2) -> None:
+    for _ in range(times):
+        cluster.second(groups=groups(group("reports", cluster.now, partitions=partitions)))
+        cluster.studio.now += each_s - 1
+
+
+def names(folder: Path) -> list[str]:
+    return [each.path.name for each in list_recordings(folder)]
+
+
+def gaps(player: Player) -> list[str | None]:
+    return [story.entry(0).detail for story in player.timeline() if story.entry(0).kind is EventKind.GAP]
+
+
+def test_each_hour_has_a_file_and_playing_goes_through_them(tmp_path: Path) -> None:
+    cluster = cluster_in(tmp_path, MIDNIGHT - 10)
+    for has_failed in (False, True):
+        cluster.second(connectors=connectors(has_failed=has_failed))
+    go_on(cluster, 20)
+    cluster.close()
+    assert names(tmp_path) == ["20231114T235950Z.ktui", "20231115T000000Z.ktui"]
+    player = Player(DirectoryTape(tmp_path))
+    for at, lived in (*cluster.lived, *reversed(cluster.lived)):
+        player.seek(at)
+        assert told(player.shown.groups()) == told(lived.groups)
+    player.seek(player.tape.ends_at)
+    assert [story.entry(0).kind for story in player.timeline()] == [EventKind.CONNECTOR_FAILED]
+    alone = Player(Recording(list_recordings(tmp_path)[1].path))
+    assert told(alone.shown.groups()) == told(dict(cluster.lived)[MIDNIGHT].groups)
+
+
+def test_after_three_weeks_two_are_kept_and_nothing_else_is_deleted(tmp_path: Path) -> None:
+    others = [
+        tmp_path / name for name in ("incident.ktui", "20200101T000000Z.ktui.saved", "20209999T000000Z.ktui")
+    ]
+    for other in others:
+        other.write_text("mine")
+    cluster = cluster_in(tmp_path)
+    go_on(cluster, 21 * 4 + 1, each_s=DAY_S / 4)
+    cluster.close()
+    tape = DirectoryTape(tmp_path)
+    assert tape.ends_at - tape.begins_at == 14 * DAY_S
+    assert cluster.studio.recorder.progress.dropped_bytes > 0
+    assert all(other.read_text() == "mine" for other in others)
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_clock_that_jumps_weeks_ahead_deletes_nothing_at_once(tmp_path: Path, is_restarted: bool) -> None:
+    cluster = cluster_in(tmp_path)
+    go_on(cluster, 5, each_s=DAY_S)
+    before = names(tmp_path)
+    cluster.studio.now += 40 * DAY_S
+    go_on(cluster, 1, each_s=DAY_S)
+    if is_restarted:
+        cluster.close()
+        cluster = cluster_in(tmp_path, cluster.now)
+    go_on(cluster, 2, each_s=DAY_S)
+    assert names(tmp_path)[:5] == before
+    go_on(cluster, 12, each_s=DAY_S)
+    cluster.close()
+    assert not set(before) & set(names(tmp_path))
+
+
+def test_it_stays_within_its_size_and_keeps_the_newest(tmp_path: Path) -> None:
+    limit = 100_000
+    cluster, largest = cluster_in(tmp_path, keeping=RecordingRetention(bytes=limit)), 0
+    for _ in range(250):
+        go_on(cluster, 1, partitions=20)
+        largest = max(largest, sum(each.path.stat().st_size for each in list_recordings(tmp_path)))
+    cluster.close()
+    assert 0.8 * limit < largest < 1.02 * limit
+    tape = DirectoryTape(tmp_path)
+    assert (tape.begins_at > MIDNIGHT, tape.ends_at, tape.damage) == (True, cluster.lived[-1][0], None)
+
+
+def test_wherever_a_kill_cuts_the_newest_file_all_before_is_played(tmp_path: Path) -> None:
+    cluster = cluster_in(tmp_path, MIDNIGHT - 3)
+    sizes = {}
+    for _ in range(7):
+        go_on(cluster, 1)
+        sizes[cluster.lived[-1][0]] = list_recordings(tmp_path)[-1].path.stat().st_size
+    cluster.close()
+    newest = list_recordings(tmp_path)[-1].path
+    whole = newest.read_bytes()
+    for cut in (0, 7, 16, 30, *range(60, len(whole), 97)):
+        newest.write_bytes(whole[:cut])
+        player = Player(DirectoryTape(tmp_path))
+        player.seek(player.tape.ends_at)
+        last = max((at for at, size in sizes.items() if at >= MIDNIGHT and size <= cut), default=MIDNIGHT)
+        assert (player.at, player.tape.damage) == (last, None)
+        assert told(player.shown.groups()) == told(dict(cluster.lived)[last].groups)
+
+
+def test_a_recorder_that_comes_later_goes_on_and_the_hole_is_told(tmp_path: Path) -> None:
+    for now in (MIDNIGHT, MIDNIGHT + 600):
+        cluster = cluster_in(tmp_path, now)
+        go_on(cluster, 3)
+        cluster.close()
+    player = Player(DirectoryTape(tmp_path))
+    player.seek(player.tape.ends_at)
+    assert gaps(player) == ["nothing was recorded between 2023-11-15T00:00:02Z and 2023-11-15T00:10:00Z"]
+
+
+def test_a_clock_that_was_set_back_between_two_recorders_keeps_the_order(tmp_path: Path) -> None:
+    for now in (MIDNIGHT, MIDNIGHT - DAY_S):
+        cluster = cluster_in(tmp_path, now)
+        go_on(cluster, 3)
+        cluster.close()
+    player = Player(DirectoryTape(tmp_path))
+    player.seek(player.tape.ends_at)
+    assert told(player.shown.groups()) == told(cluster.picture.groups)
+
+
+@pytest.mark.parametrize("harm", ["deleted", "overwritten"])
+def test_a_file_that_is_lost_meanwhile_is_told_and_the_others_are_played(tmp_path: Path, harm: str) -> None:
+    cluster = cluster_in(tmp_path)
+    go_on(cluster, 3, each_s=FILE_DURATION_S)
+    cluster.close()
+    tape, middle = DirectoryTape(tmp_path), list_recordings(tmp_path)[1].path
+    middle.unlink()
+    if harm == "overwritten":
+        middle.write_text("something else")
+    player = Player(tape)
+    player.play_until(tape.ends_at)
+    assert told(player.shown.groups()) == told(cluster.picture.groups)
+    assert gaps(player) == [f"{middle.name} cannot be read"]
+    assert middle.name in (tape.damage or "")
+
+
+def test_recording_goes_on_when_the_folder_is_deleted(tmp_path: Path) -> None:
+    cluster = cluster_in(tmp_path / "prod")
+    go_on(cluster, 3)
+    shutil.rmtree(tmp_path / "prod")
+    go_on(cluster, 3)
+    with pytest.raises(ConfigError, match="is being written by another recorder"):
+        RecordingDirectory(tmp_path / "prod", USUAL)
+    cluster.close()
+    assert DirectoryTape(tmp_path / "prod").ends_at == MIDNIGHT + 5
+
+
+def test_a_full_disk_is_told_leaves_no_files_and_recording_goes_on(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse(*_: object) -> None:
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    cluster = cluster_in(tmp_path, MIDNIGHT - 5)
+    go_on(cluster, 3)
+    with monkeypatch.context() as full:
+        full.setattr(writer, "_write_all", refuse)
+        go_on(cluster, 6)
+        assert "No space left on device" in (cluster.studio.recorder.progress.failed or "")
+        assert len(names(tmp_path)) == 1
+    go_on(cluster, 2)
+    assert cluster.studio.recorder.progress.failed is None
+    cluster.close()
+    player = Player(DirectoryTape(tmp_path))
+    player.seek(player.tape.ends_at)
+    assert (told(player.shown.groups()), len(gaps(player))) == (told(cluster.picture.groups), 1)
+
+
+def test_what_cannot_be_a_folder_of_recordings_is_refused(tmp_path: Path) -> None:
+    (tmp_path / "file").touch()
+    with pytest.raises(ConfigError, match="file is not a directory"):
+        RecordingDirectory(tmp_path / "file", USUAL)
+    with pytest.raises(ConfigError, match="with no recording"):
+        open_directory_tape(tmp_path)
+
+
+def test_of_several_clusters_one_has_to_be_named(tmp_path: Path) -> None:
+    for number, name in enumerate(("prod", "staging")):
+        cluster = cluster_in(cluster_directory(tmp_path, name))
+        go_on(cluster, 2)
+        cluster.close()
+        assert number or open_directory_tape(tmp_path).ends_at == MIDNIGHT + 1
+    with pytest.raises(ConfigError, match=r"several clusters \(prod, staging\)"):
+        open_directory_tape(tmp_path)
+
+
+@pytest.mark.parametrize("name", ["..", "../up", "a/b", ".", "zk:2181/kafka"])
+def test_a_name_leads_to_a_folder_within(tmp_path: Path, name: str) -> None:
+    assert cluster_directory(tmp_path, name).resolve().parent == tmp_path.resolve()
+
+
+def test_long_names_get_folders_that_can_be_made_and_that_differ(tmp_path: Path) -> None:
+    servers = ",".join(f"zookeeper-{number}.kafka.example.org:2181" for number in range(9))
+    for name in (f"{servers}/prod", f"{servers}/staging", "x" * 255):
+        cluster_directory(tmp_path, name).mkdir()
+    assert len(list(tmp_path.iterdir())) == 3
+    assert (tmp_path / ("x" * 255)).is_dir()
+
+
+def test_a_console_finds_it_by_the_note_or_by_the_setting(tmp_path: Path) -> None:
+    name = f"found-{tmp_path.name}"
+    folder = cluster_directory(tmp_path, name)
+    cluster = cluster_in(folder)
+    go_on(cluster, 2)
+    assert (locate_recordings(name), locate_recordings(name, tmp_path)) == (None, folder)
+    cluster.studio.file.announce(name)
+    cluster.close()
+    assert (locate_recordings(name), locate_recordings("another", tmp_path)) == (folder, None)
+
+
+def test_what_only_has_the_name_of_a_recording_is_neither_deleted_nor_counted(tmp_path: Path) -> None:
+    text, folder, link, cut = (tmp_path / f"2020010{day}T000000Z.ktui" for day in (1, 2, 3, 4))
+    text.write_text("mine" * 50_000)
+    folder.mkdir()
+    link.symlink_to(text)
+    cut.write_bytes(b"\x89KT")
+    cluster = cluster_in(tmp_path, keeping=RecordingRetention(3 * FILE_DURATION_S, 100_000))
+    go_on(cluster, 4, each_s=FILE_DURATION_S)
+    assert cluster.studio.recorder.progress.failed is None
+    cluster.close()
+    assert [each.exists() for each in (text, folder, link, cut)] == [True, True, True, False]
+    assert len([name for name in names(tmp_path) if name.startswith("2023")]) == 4

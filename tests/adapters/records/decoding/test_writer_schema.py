@@ -1,0 +1,151 @@
+"""Ids of schemas in headers, and at the beginning of the bytes."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+import pytest
+
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.parsing.json_fields import ABSENT, EvaluationPendingError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.json_values import KeyTextDecoder, ValueJsonDecoder
+from ktui.adapters.records.decoding.registry_client import SubjectSchemaId
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.decoding.writer_schema import WriterSchema, detect_writer_schema
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.record import Record, TimestampType
+from tests.adapters.records.decoding.stub_registry import CONFLUENT_8, StubRegistry
+from tests.adapters.records.decoding.test_decoder import avro, framed
+from tests.adapters.records.decoding.test_registry_client import GUID, WRITTEN
+
+IN_HEADER = b"\x01" + GUID.bytes
+
+
+@pytest.fixture
+def stub() -> Iterator[StubRegistry]:
+    with StubRegistry(CONFLUENT_8) as registry:
+        yield registry
+
+
+async def read(
+    stub: StubRegistry,
+    data: bytes,
+    headers: tuple[tuple[str, bytes | None], ...] = (),
+    masks: Masks | None = None,
+) -> DecodedText:
+    """As `ktui tail` reads a value."""
+    decoder = Decoder(SchemaRegistry(stub.url), masks or Masks())
+    await decoder.prepare([Record("t", 0, 0, 0, TimestampType.CREATE, None, data, headers)])
+    return decoder.read(data, "t", RecordPart.VALUE, headers=headers)
+
+
+def test_where_the_id_of_the_schema_is() -> None:
+    value = framed(7, b"x")
+    assert detect_writer_schema(value, RecordPart.VALUE) == WriterSchema(7, 5)
+    for no_message in (b"x", bytes(7) + b"\x07", b"\0\x80\0\0\0x"):
+        assert detect_writer_schema(no_message, RecordPart.VALUE) is None
+    assert detect_writer_schema(value, RecordPart.VALUE, [("__value_schema_id", IN_HEADER)]) == WriterSchema(
+        GUID, 0, b"\0"
+    )
+    assert detect_writer_schema(value, RecordPart.VALUE, [("__key_schema_id", IN_HEADER)]) == WriterSchema(
+        7, 5
+    )
+    assert detect_writer_schema(
+        value, RecordPart.KEY, [("__key_schema_id", IN_HEADER + b"\x02\x04")]
+    ) == WriterSchema(GUID, 0, b"\x02\x04")
+    assert detect_writer_schema(
+        b"x", RecordPart.VALUE, [("__value_schema_id", framed(3, b""))]
+    ) == WriterSchema(3, 0, b"\0")
+    twice = [("__value_schema_id", framed(3, b"")), ("__value_schema_id", IN_HEADER)]
+    assert detect_writer_schema(b"x", RecordPart.VALUE, twice) == WriterSchema(GUID, 0, b"\0")
+    for no_id in (None, b"", b"\x01short", b"\x02" + GUID.bytes):
+        assert detect_writer_schema(value, RecordPart.VALUE, [("__value_schema_id", no_id)]) == WriterSchema(
+            7, 5
+        )
+
+
+@pytest.mark.parametrize("kind", sorted(WRITTEN))
+async def test_a_guid_in_the_headers(stub: StubRegistry, kind: str) -> None:
+    schema, payload = WRITTEN[kind]
+    stub.add(str(GUID), schema, kind)
+    told = IN_HEADER + (b"\0" if kind == "PROTOBUF" else b"")
+    bare = payload[1:] if kind == "PROTOBUF" else payload
+    reading = await read(stub, bare, (("__value_schema_id", told),))
+    assert (reading.text, reading.schema) == ('{"shop":"c2"}', f"schema {GUID}")
+
+
+async def test_content_that_begins_as_an_id_does_is_none_where_the_headers_have_it(
+    stub: StubRegistry,
+) -> None:
+    schema = {"type": "record", "name": "O", "fields": [{"name": "a", "type": ["null", "string"]},
+                                                        {"name": "b", "type": "string"}]}  # fmt: skip
+    stub.add(str(GUID), schema)
+    data = avro(schema, {"a": None, "b": "four and more"})
+    assert detect_writer_schema(data, RecordPart.VALUE) is not None
+    assert (
+        await read(stub, data, (("__value_schema_id", IN_HEADER),))
+    ).text == '{"a":null,"b":"four and more"}'
+
+
+async def test_what_a_schema_in_the_headers_was_used_for_is_masked_whole_until_it_is_decoded(
+    stub: StubRegistry,
+) -> None:
+    schema = {"type": "record", "name": "O", "fields": [{"name": "card", "type": "string"}]}
+    masks = Masks([MaskRule("t", ".card")])
+    headers = (("__value_schema_id", IN_HEADER),)
+    looks_like_json = avro(schema, {"card": '{"number":47110}'})
+    assert json.loads(looks_like_json) == {"number": 47110}
+    assert (await read(stub, looks_like_json, headers, masks)).text == "***"
+    stub.add(str(GUID), schema)
+    assert (await read(stub, looks_like_json, headers, masks)).text == '{"card":"***"}'
+
+
+async def test_keys_and_fields_for_conditions(stub: StubRegistry) -> None:
+    stub.add(1, '"string"')
+    stub.add(str(GUID), {"type": "record", "name": "K", "fields": [{"name": "id", "type": "int"}]})
+    registry, told = SchemaRegistry(stub.url), list[str]()
+    keys, values = KeyTextDecoder(registry, told.append), ValueJsonDecoder(registry, told.append)
+    plain, by_header = (
+        framed(1, b"\x06c42"),
+        [("__key_schema_id", IN_HEADER), ("__value_schema_id", IN_HEADER)],
+    )
+    with pytest.raises(EvaluationPendingError) as missing:
+        keys(plain)
+    await missing.value.over()
+    await registry.ready([GUID, SubjectSchemaId(2, "-key"), SubjectSchemaId(2, "-value")])
+    assert [keys(plain), keys(b"\x0e", by_header), keys(b"c42"), keys(None)] == [
+        "c42",
+        '{"id":7}',
+        None,
+        None,
+    ]
+    assert values(b"\x0e", by_header) == {"id": 7}
+    assert told == []
+    assert (keys(framed(2, b"x")), values(framed(2, b"x"))) == (None, ABSENT)
+    assert told == [
+        "Some keys could not be decoded and are compared as bytes: schema 2 is not in the registry.",
+        "Some values could not be decoded, so field conditions do not match them: schema 2 is not in the "
+        "registry.",
+    ]
+
+
+async def test_a_condition_on_fields_sees_the_headers(stub: StubRegistry) -> None:
+    stub.add(str(GUID), {"type": "record", "name": "O", "fields": [{"name": "id", "type": "int"}]})
+    registry = SchemaRegistry(stub.url)
+    await registry.ready([GUID])
+    wanted = parse_filter(".id == 7", 0).with_decoders(ValueJsonDecoder(registry, lambda line: None))
+    headers = (("__value_schema_id", IN_HEADER),)
+    values = (b"\x0e", b"\x10")
+    found = [
+        wanted.matches(Record("t", 0, 0, 0, TimestampType.CREATE, None, value, headers)) for value in values
+    ]
+    assert found == [True, False]
+
+
+def test_without_a_registry_a_header_means_nothing() -> None:
+    headers = (("__value_schema_id", IN_HEADER),)
+    assert Decoder().read(b"x", "t", RecordPart.VALUE, headers=headers) == DecodedText("x", TextForm.TEXT)
+    assert not Decoder().has_schema(b"x", RecordPart.VALUE, headers)

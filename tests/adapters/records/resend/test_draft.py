@@ -1,0 +1,193 @@
+"""What was not edited keeps its bytes; what was is written as the original was, and is told."""
+
+from __future__ import annotations
+
+import io
+import json
+from collections.abc import Iterator
+from typing import Any
+
+import fastavro
+import pytest
+
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from ktui.adapters.records.resend.draft import EditResult, ResendDraft
+from ktui.adapters.records.resend.loader import create_resend_draft
+from ktui.adapters.records.resend.parts import MAX_EDITABLE_BYTES, EditFormat
+from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.adapters.records.decoding.test_decoder import CONTENT, ORDER, avro, framed
+from tests.support.records import record
+
+ODD_HEADERS = (("n", None), ("raw", b"\0\xff"), ("raw", b"0x00ff"), ("a=b\x1b", b"two\nlines"), ("", b""))
+
+
+@pytest.fixture(scope="module")
+def stub() -> Iterator[StubRegistry]:
+    with StubRegistry() as registry:
+        registry.add(7, ORDER)
+        registry.add(8, 'syntax = "proto3"; message A {} message B { int32 id = 1; }', "PROTOBUF")
+        registry.add(9, ORDER)
+        registry.answers["/schemas/ids/9"]["ruleSet"] = {"domainRules": [{"name": "hide", "type": "ENCRYPT"}]}
+        yield registry
+
+
+async def opened(stub: StubRegistry | None = None, **fields: Any) -> ResendDraft:
+    if stub is None:
+        return await create_resend_draft(record(**fields), Decoder(), None)
+    return await create_resend_draft(
+        record(**fields), Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 30)
+    )
+
+
+def changed(draft: ResendDraft, name: str, old: str, new: str) -> EditResult:
+    assert old in draft.texts[name]
+    return draft.apply_edits({name: draft.texts[name].replace(old, new)})
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        None,
+        b"",
+        b"a\r\nb",
+        b"\xff\0",
+        b"\x1b[2J",
+        b'{"a" :1.10,"a":"\xe2\x80\xae\x7f"}\n',
+        b"[NaN]",
+        b'["\xff"]',
+    ],
+)
+async def test_what_is_not_edited_keeps_its_bytes_and_steers_no_terminal(data: bytes | None) -> None:
+    draft = await opened(key=data, value=data, headers=ODD_HEADERS)
+    assert all(text.replace("\n", "").isprintable() for text in draft.texts.values())
+    edited = draft.apply_edits(draft.texts)
+    assert edited.record is not None
+    new = edited.record
+    assert (new.key, new.value, new.headers, new.partition, edited.differences) == (
+        data,
+        data,
+        ODD_HEADERS,
+        4,
+        (),
+    )
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        b'{"amount":194,"sum":1.10,"id":12345678901234567890}',
+        b'{"amount": 194, "to": ["a, b:c"]}\n',
+        b"amount 194",
+    ],
+)
+async def test_only_what_was_edited_differs(value: bytes) -> None:
+    edited = changed(await opened(value=value), "value", "194", "294")
+    assert edited.record is not None
+    assert edited.record.value == value.replace(b"194", b"294")
+
+
+async def test_differences_are_told_by_field() -> None:
+    draft = await opened(value=b'{"amount":194,"items":[{"n":1}],"gone":true}', headers=ODD_HEADERS)
+    headers = draft.texts["headers"].removeprefix("n\n") + "\nfixed=yes"
+    edited = draft.apply_edits(
+        {"value": '{"amount":294,"items":[{"n":1.0},2]}', "headers": headers, "key": "c43"}
+    )
+    assert edited.differences == (
+        "key: c42 → c43", "partition: 4 → chosen by key", "amount: 194 → 294", "items[0].n: 1 → 1.0",
+        "items[1] added: 2",
+        "gone removed", "header n removed", 'header fixed added: "yes"',
+    )  # fmt: skip
+    assert edited.record is not None
+    assert (edited.record.headers, edited.record.partition) == ((*ODD_HEADERS[1:], ("fixed", b"yes")), None)
+
+
+async def test_headers_that_are_no_short_texts() -> None:
+    trace = ("trace", b"at a.b(C.java)\n" * 100)
+    draft = await opened(headers=(("n", b"\0\3"), trace))
+    assert draft.texts["headers"] == "n=0x0003\ntrace=<1,500 bytes, unchanged>"
+    edited = changed(draft, "headers", "0003", "0004")
+    assert edited.record is not None
+    assert edited.record.headers == (("n", b"\0\4"), trace)
+    assert "hex digits" in changed(draft, "headers", "0003", "003").faults["headers"]
+    assert "too long to edit" in changed(draft, "headers", "trace", "other").faults["headers"]
+
+
+async def test_a_renamed_header_stays_bytes() -> None:
+    new = changed(await opened(headers=(("n", b"\0\3"),)), "headers", "n=", "m=").record
+    assert new is not None
+    assert new.headers == (("m", b"\0\3"),)
+
+
+async def test_of_two_long_headers_that_look_alike_the_one_that_is_left_is_sent() -> None:
+    headers = (("trace", b"a" * 2_000), ("trace", b"b" * 2_000))
+    draft = await opened(headers=headers)
+    for line, header in zip(draft.texts["headers"].split("\n"), headers, strict=True):
+        new = draft.apply_edits({"headers": line}).record
+        assert new is not None
+        assert new.headers == (header,)
+
+
+@pytest.mark.parametrize(("old", "new"), [("194", "294"), ("-0", "0")])
+async def test_an_edit_that_a_parser_would_not_notice_is_sent(old: str, new: str) -> None:
+    value = '{"a":194,"a":7,"b":-0}'
+    edited = changed(await opened(value=value.encode()), "value", old, new)
+    assert edited.record is not None
+    assert (edited.record.value, bool(edited.differences)) == (value.replace(old, new).encode(), True)
+
+
+async def test_of_long_texts_the_place_is_shown_where_they_differ() -> None:
+    id = b"8a1c2f0e-0001-4d6b-9c55-0f3a7be2d910"
+    draft = await opened(key=id, value=b'{"id":"%b"}' % id)
+    assert changed(draft, "key", "910", "911").differences[0] == "key: …a7be2d910 → …a7be2d911"
+    assert changed(draft, "value", "910", "911").differences == ('id: …a7be2d910" → …a7be2d911"',)
+
+
+async def test_each_fault_stands_at_its_text() -> None:
+    draft = await opened(key=b"\xff")
+    edited = draft.apply_edits({"key": "f", "value": '{\n"id": }', "headers": "x", "partition": "-1"})
+    assert edited.record is None
+    assert edited.faults.keys() == {"key", "value", "headers", "partition"}
+    assert edited.faults["value"].startswith("invalid JSON at line 2")
+
+
+@pytest.mark.parametrize("in_header", [False, True])
+async def test_by_the_schema_that_wrote_it(stub: StubRegistry, in_header: bool) -> None:
+    before, headers = (b"", (("__value_schema_id", framed(7, b"")),)) if in_header else (framed(7, b""), ())
+    draft = await opened(stub, value=before + avro(ORDER, CONTENT), headers=headers)
+    edited = changed(draft, "value", "c42", "c43")
+    assert edited.record is not None
+    value = edited.record.value or b""
+    assert (value[: len(before)], edited.record.headers, draft.value.is_exact) == (before, headers, True)
+    read = fastavro.schemaless_reader(io.BytesIO(value[len(before) :]), ORDER, None)
+    assert read == {**CONTENT, "customer": "c43"}
+    assert "id: expected long" in changed(draft, "value", '"id": 7', '"id": "x"').faults["value"]
+    assert draft.apply_edits({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
+
+
+async def test_a_field_that_its_schema_does_not_know_is_not_lost_in_silence(stub: StubRegistry) -> None:
+    second_message = b"\x02\x02"
+    known = await opened(stub, value=framed(8, second_message + b"\x08\x05"))
+    edited = changed(known, "value", "5", "6")
+    assert edited.record is not None
+    assert (edited.record.value, known.value.is_exact) == (framed(8, second_message + b"\x08\x06"), True)
+    assert not (await opened(stub, value=framed(8, second_message + b"\x08\x05\x10\x01"))).value.is_exact
+
+
+async def test_what_cannot_be_written_again_goes_as_it_is(stub: StubRegistry) -> None:
+    masks = Masks((MaskRule("*"),))
+    drafts = {
+        "hide (ENCRYPT)": await opened(stub, value=framed(9, avro(ORDER, CONTENT))),
+        "schema 99": await opened(stub, value=framed(99, avro(ORDER, CONTENT))),
+        "no Schema Registry": await opened(value=framed(7, avro(ORDER, CONTENT))),
+        "64 KiB": await opened(value=b"x" * (MAX_EDITABLE_BYTES + 1)),
+        "masked": await create_resend_draft(record(), Decoder(masks=masks), None),
+    }
+    for why, draft in drafts.items():
+        assert (draft.value.form, draft.value.text) == (EditFormat.FIXED, "")
+        assert why in draft.value.note
+        new = draft.apply_edits({"value": "other"}).record
+        assert new is not None
+        assert new.value == draft.original.value

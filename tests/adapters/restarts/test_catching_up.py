@@ -1,0 +1,51 @@
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.restarts.catching_up import ReplicaGaps, measure_replica_gaps, with_catch_up_estimates
+from ktui.adapters.restarts.judge import assess_stop
+from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.tui.builders import kraft, partition, topic
+
+LACKING = kraft([topic("orders", [partition(0, (1, 2, 3)), partition(1, (1, 2, 3), (1, 2))])])
+
+
+async def test_what_a_copy_lacks_is_the_difference_to_its_leader() -> None:
+    brokers = LivingBrokers(
+        dict.fromkeys((1, 2, 3), ()),
+        bytes={1: {"orders": {0: 70, 1: 1000}}, 3: {"orders": {0: 10, 1: 300}}},
+    )
+    gaps = await measure_replica_gaps(brokers.pool, LACKING, assess_stop(LACKING), 5)
+    assert gaps.bytes == {("orders", 1, 3): 700}
+
+
+async def test_a_broker_that_does_not_tell_is_left_out() -> None:
+    brokers = LivingBrokers({1: ()}, bytes={1: {"orders": {1: 1000}}})
+    gaps = await measure_replica_gaps(brokers.pool, LACKING, assess_stop(LACKING), 5)
+    assert (gaps.bytes, gaps.untold) == ({}, {("orders", 1, 3)})
+
+
+@pytest.mark.parametrize(
+    ("before", "now", "expected"),
+    [(900, 600, 20.0), (900, 900, None), (600, 900, None), (900, 0, 0.0), (0, 0, None)],
+)
+def test_the_pace_between_two_looks(before: int, now: int, expected: float | None) -> None:
+    copy = ("orders", 1, 3)
+    found = with_catch_up_estimates(
+        assess_stop(LACKING), ReplicaGaps(100.0, {copy: before}), ReplicaGaps(110.0, {copy: now})
+    ).verdict_for(1)
+    assert found is not None
+    assert [reason.ready_in_s for reason in found.blocks] == [expected]
+
+
+@pytest.mark.parametrize(("of_second", "expected"), [(800, 80.0), (900, None), (None, None)])
+def test_the_slowest_broker_says_how_long_it_takes(of_second: int | None, expected: float | None) -> None:
+    """Broker 3 gets on quickly. Broker 2 does slowly, or stands still, or is away."""
+    alone = assess_stop(kraft([topic("orders", [partition(0, (1, 2, 3), (1,))])]))
+    second, third = ("orders", 0, 2), ("orders", 0, 3)
+    now = ReplicaGaps(110.0, {third: 100}, frozenset((second,)))
+    if of_second is not None:
+        now = ReplicaGaps(110.0, {second: of_second, third: 100})
+    found = with_catch_up_estimates(alone, ReplicaGaps(100.0, {second: 900, third: 900}), now).verdict_for(1)
+    assert found is not None
+    assert [reason.ready_in_s for reason in found.blocks] == [expected]

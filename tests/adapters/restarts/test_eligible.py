@@ -1,0 +1,29 @@
+from __future__ import annotations
+
+from ktui.adapters.restarts.eligible import with_eligible
+from ktui.adapters.restarts.judge import assess_stop
+from ktui.adapters.restarts.model import ReasonKind, UnsafeReason
+from tests.tui.builders import kraft, partition, topic
+
+ROWS = [partition(0, (1, 2, 3), (1,)), partition(1, (1, 2, 3), (1,)), partition(2, (1, 2, 3), (1, 2))]
+SNAPSHOT = kraft([topic("orders", ROWS)])
+
+
+def blocks(nodes: tuple[int, ...] | None, *answering: int) -> tuple[UnsafeReason, ...]:
+    eligible = {("orders", 0): frozenset((2,))}
+    found = with_eligible(assess_stop(SNAPSHOT, nodes), eligible, answering).verdict_for(1)
+    assert found is not None
+    return found.blocks
+
+
+def test_where_an_eligible_copy_takes_over_only_writes_are_refused() -> None:
+    assert blocks((1,), 1, 2, 3) == (
+        UnsafeReason(ReasonKind.OFFLINE, 1, (("orders", (1,)),), (2, 3)),
+        UnsafeReason(ReasonKind.REFUSES_WRITES, 2, (("orders", (0, 2)),), (2, 3)),
+    )
+
+
+def test_it_has_to_answer_and_to_stay() -> None:
+    offline = UnsafeReason(ReasonKind.OFFLINE, 2, (("orders", (0, 1)),), (2, 3))
+    assert blocks((1,), 1, 3)[0] == offline
+    assert blocks((1, 2), 1, 2, 3)[0].by_topic == (("orders", (0, 1, 2)),)

@@ -1,0 +1,270 @@
+"""May nodes be stopped: by snapshots that were made up. The first broker is asked about unless a test says more."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ControllerProbe, Quorum, QuorumReplica
+from ktui.adapters.cluster.partitions import NO_LEADER
+from ktui.adapters.cluster.topics import Topic, TopicSettings
+from ktui.adapters.restarts.judge import assess_stop, combine_verdicts
+from ktui.adapters.restarts.model import MissingEvidence, NodeRole, ReasonKind, StopVerdict, UnsafeReason
+from tests.tui.builders import broker, kraft, partition, topic, zookeeper
+
+YES = ("yes",)
+
+
+def orders(
+    replicas: Sequence[int],
+    isr: Sequence[int],
+    minimum: int | None,
+    *,
+    strict: bool = False,
+    **fields: object,
+) -> Topic:
+    settings = TopicSettings(min_isr=minimum, is_strict=strict)
+    return topic("orders", [partition(0, replicas, isr)], settings=settings, **fields)
+
+
+def verdict(snapshot: ClusterSnapshot, node: int = 1, **asked: int | Sequence[int]) -> StopVerdict:
+    found = assess_stop(snapshot, **asked).verdict_for(node)  # type: ignore[arg-type]
+    assert found is not None
+    return found
+
+
+def said(found: StopVerdict) -> tuple[str, ...]:
+    """`block offline 2`: what speaks against it, and for whom it waits."""
+    told = [("block", reason) for reason in found.blocks] + [("warning", reason) for reason in found.warnings]
+    return tuple(" ".join((how, reason.kind, *map(str, reason.waits_for))) for how, reason in told) or YES
+
+
+@pytest.mark.parametrize(
+    ("replicas", "minimum", "isr", "expected"),
+    [
+        ((1, 2, 3), 2, (1, 2, 3), YES),
+        ((1, 2, 3), 2, (1, 2), ("block refuses-writes 3",)),
+        ((1, 2, 3), 2, (2, 3), YES),
+        ((1, 2, 3), 1, (1,), ("block offline 2 3",)),
+        ((1, 2, 3), 1, (1, 2), YES),
+        ((1, 2, 3), 2, (2,), ("block may-be-the-cure 1",)),
+        ((1, 2), 2, (1, 2), ("warning refuses-writes",)),
+        ((1, 2), 2, (1,), ("block offline 2",)),
+        ((1, 2), 2, (2,), ("block may-be-the-cure 1",)),
+        ((1,), 2, (1,), ("warning offline",)),
+        ((1, 2, 3), 3, (1, 2, 3), ("warning refuses-writes",)),
+        ((1, 2, 3), 3, (1, 2), ("block refuses-writes 3",)),
+        ((2, 3), 2, (2,), YES),
+        ((1, 2, 3), None, (1, 2, 3), ("warning unknown",)),
+        ((1, 2, 3), None, (2, 3), ("block unknown 1",)),
+        ((1, 2, 3), None, (1, 2), ("block unknown 3",)),
+        ((1, 2, 3, 4, 5), 3, (1, 2, 3), ("block refuses-writes 4 5",)),
+    ],
+)
+def test_one_partition(
+    replicas: Sequence[int], minimum: int | None, isr: Sequence[int], expected: tuple[str, ...]
+) -> None:
+    brokers = tuple(map(broker, range(1, 6)))
+    assert said(verdict(kraft([orders(replicas, isr, minimum)], brokers=brokers))) == expected
+
+
+@pytest.mark.parametrize(
+    ("replicas", "minimum", "isr", "margin", "expected"),
+    [
+        ((1, 2, 3), 1, (1, 2), 1, ("block no-margin 3",)),
+        ((1, 2, 3), 1, (1, 2, 3), 1, YES),
+        ((1, 2, 3), 1, (1, 2, 3), 5, YES),
+        ((1, 2, 3), 2, (1, 2, 3), 1, YES),
+        ((1, 2), 1, (1, 2), 1, YES),
+        ((1,), 1, (1,), 1, ("warning offline",)),
+        ((1, 2), 2, (1, 2), 1, ("warning refuses-writes",)),
+    ],
+)
+def test_a_margin_is_asked_for_where_a_topic_has_so_many_copies(
+    replicas: Sequence[int], minimum: int, isr: Sequence[int], margin: int, expected: tuple[str, ...]
+) -> None:
+    assert said(verdict(kraft([orders(replicas, isr, minimum)]), margin=margin)) == expected
+
+
+def test_brokers_before_kafka_3_7_never_take_writes_where_the_minimum_is_above_the_copies() -> None:
+    assert said(verdict(kraft([orders((1, 2), (2,), 3, strict=True)]))) == YES
+    assert said(verdict(kraft([orders((1, 2), (1, 2), 3, strict=True)]))) == ("warning refuses-writes",)
+
+
+def test_several_are_judged_together() -> None:
+    snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2), topic("other", [partition(0, (3,))])])
+    together = assess_stop(snapshot, (1, 2))
+    assert [said(each) for each in together.verdicts] == [("block refuses-writes",)] * 2
+    assert not together.may_stop
+    assert together.are_together
+    assert assess_stop(snapshot, (1,)).may_stop
+    assert assess_stop(snapshot).may_stop
+
+
+def test_a_copy_counts_only_if_its_broker_answers_now() -> None:
+    """Broker 3 has crashed, and the metadata still shows it in sync."""
+    snapshot = kraft([orders((1, 2, 3), (1, 2, 3), 2)])
+    found = verdict(snapshot, answering=(1, 2))
+    assert said(found) == ("block refuses-writes 3", "block unknown 3")
+    assert [reason.unseen for reason in found.blocks] == [None, MissingEvidence.BROKERS]
+    gone = replace(snapshot, brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
+    assert said(verdict(gone)) == ("block refuses-writes 3",)
+
+
+def test_another_broker_that_is_away_is_no_block_by_itself() -> None:
+    brokers = (broker(1), broker(2), broker(3), broker(4, BrokerState.MISSING))
+    assert said(verdict(kraft([orders((1, 2, 3), (1, 2, 3), 2)], brokers=brokers))) == YES
+
+
+def test_nothing_speaks_against_one_that_is_away_already() -> None:
+    snapshot = kraft(
+        [orders((1, 2, 3), (2,), 2)], brokers=(broker(1, BrokerState.MISSING), broker(2), broker(3))
+    )
+    found = verdict(snapshot)
+    assert (found.is_away, said(found)) == (True, YES)
+
+
+def test_one_that_does_not_answer_us_may_still_hold_the_last_copy() -> None:
+    assert said(verdict(kraft([orders((1, 2), (1,), 1)]), answering=(2, 3))) == ("block offline 2",)
+
+
+def test_reasons_name_all_their_partitions() -> None:
+    lacking = [partition(index, (1, 2, 3), (1, 2) if index % 2 else (1, 2, 3)) for index in range(6)]
+    snapshot = kraft([topic("a", lacking), topic("b", lacking[:2]), topic("c", 3)])
+    (block,) = verdict(snapshot).blocks
+    assert block == UnsafeReason(ReasonKind.REFUSES_WRITES, 4, (("a", (1, 3, 5)), ("b", (1,))), (3,))
+    assert list(block.partitions) == [("a", 1), ("a", 3), ("a", 5), ("b", 1)]
+
+
+def test_a_verdict_counts_what_is_then_one_loss_away() -> None:
+    two = TopicSettings(min_isr=1)
+    snapshot = kraft([topic("a", 6), topic("b", [partition(0, (1, 2))], settings=two)])
+    found = verdict(snapshot)
+    assert (found.leaders, found.one_from_refusing, found.one_from_offline) == (3, 6, 1)
+
+
+def test_a_copy_that_is_on_its_way_is_waited_for() -> None:
+    moving = orders((2, 3, 1), (2, 3), 1, moving=(0,))
+    assert said(verdict(kraft([moving]))) == ("block moving",)
+    assert said(verdict(kraft([moving]), 2)) == YES
+
+
+def test_topics_that_are_being_deleted_do_not_matter() -> None:
+    assert said(verdict(zookeeper([orders((1, 2), (1,), 1, is_deleting=True)]))) == YES
+
+
+def test_topics_that_may_not_be_seen_forbid_a_yes() -> None:
+    assert said(verdict(kraft([], is_loaded=False))) == ("block unknown",)
+
+
+def voters(*ages: float, leader: int = 101) -> Quorum:
+    ids = range(101, 101 + len(ages))
+    return Quorum(
+        leader, 7, 500, tuple(QuorumReplica(i, 500, 0, age) for i, age in zip(ids, ages, strict=True)), ()
+    )
+
+
+@pytest.mark.parametrize(
+    ("ages", "stopped", "expected"),
+    [
+        ((0, 0.1, 0.1), 101, YES),
+        ((0, 0.1, 9), 101, ("block no-majority 103",)),
+        ((0, 0.1, 9), 103, YES),
+        ((0, 0.1, 9, 0.1, 0.1), 102, YES),
+        ((0, 0.1, 9, 9, 0.1), 102, ("block no-majority 103 104",)),
+        ((0, 0.1), 102, ("warning no-majority",)),
+        ((0,), 101, ("warning no-majority",)),
+    ],
+)
+def test_controllers_keep_their_majority(
+    ages: tuple[float, ...], stopped: int, expected: tuple[str, ...]
+) -> None:
+    assert said(verdict(kraft([], quorum=voters(*ages)), stopped)) == expected
+
+
+def test_two_of_three_controllers_may_not_be_stopped_together_whoever_comes_back() -> None:
+    assert said(verdict(kraft([]), 101, nodes=(101, 102))) == ("block no-majority",)
+    found = verdict(kraft([], quorum=voters(0, 0.1, 9)), 101, nodes=(101, 102))
+    assert said(found) == ("block no-majority",)
+
+
+@pytest.mark.parametrize(("margin", "minimum", "kind"), [(0, 2, "refuses-writes"), (1, 1, "no-margin")])
+def test_nobody_is_waited_for_who_would_not_be_enough(margin: int, minimum: int, kind: str) -> None:
+    """Of four copies two are stopped and one is behind."""
+    four = kraft([orders((1, 2, 3, 4), (1, 2, 3), minimum)], brokers=tuple(map(broker, range(1, 5))))
+    assert said(verdict(four, nodes=(1, 2), margin=margin)) == (f"block {kind} 4",)
+    three = kraft([orders((1, 2, 3), (1, 2, 3), minimum)])
+    assert said(verdict(three, nodes=(1, 2), margin=margin)) == (f"block {kind}",)
+
+
+def test_a_controller_may_be_stopped_whatever_brokers_hide() -> None:
+    assert said(verdict(kraft([]), 102, answering=(1, 2))) == YES
+
+
+def test_brokers_come_first_and_the_active_controller_is_marked() -> None:
+    verdicts = assess_stop(kraft([])).verdicts
+    assert [each.id for each in verdicts] == [1, 2, 3, 101, 102, 103]
+    assert [each.id for each in verdicts if each.is_active] == [101]
+    assert {each.role for each in verdicts[3:]} == {NodeRole.CONTROLLER}
+
+
+def test_a_node_that_is_both_passes_both() -> None:
+    quorum = Quorum(1, 7, 500, tuple(QuorumReplica(i, 500, 0, 9 * (i == 3)) for i in (1, 2, 3)), ())
+    found = verdict(kraft([orders((1, 2), (1,), 1)], quorum=quorum))
+    assert (found.role, said(found)) == (NodeRole.BOTH, ("block offline 2", "block no-majority 3"))
+
+
+def test_nothing_is_stopped_while_nobody_decides_who_leads() -> None:
+    silent = ControllerProbe(102, "c:102", False)
+    snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=(silent,))
+    assert said(verdict(snapshot)) == ("block no-majority 102",)
+
+
+def test_a_partition_that_is_offline_may_need_its_other_copies() -> None:
+    offline = topic("orders", [partition(0, (1, 2), (2,), leader=NO_LEADER)])
+    brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
+    assert said(verdict(kraft([offline], brokers=brokers))) == ("block may-be-the-cure 1",)
+
+
+def test_a_controller_of_which_nobody_tells_may_not_be_stopped() -> None:
+    """So it is amid an election, right after the active one was restarted."""
+    found = assess_stop(kraft([], quorum=None, controller=None), (102,))
+    assert not found.may_stop
+    assert [(each.id, each.role, said(each)) for each in found.verdicts] == [
+        (102, NodeRole.CONTROLLER, ("block unknown",))
+    ]
+
+
+def test_that_no_controller_is_active_is_told_once() -> None:
+    asked = (ControllerProbe(101, "c:101", True), ControllerProbe(102, "c:102", False))
+    snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=asked)
+    assert said(verdict(snapshot, 101)) == ("block no-majority 102",)
+
+
+def test_controllers_behind_a_firewall_are_not_taken_for_stopped() -> None:
+    asked = tuple(ControllerProbe(node, f"c:{node}", False) for node in (101, 102, 103))
+    found = verdict(kraft([], quorum=None, controller=None, has_no_controller=True, controllers=asked), 102)
+    assert (found.is_away, found.may_stop) == (False, False)
+
+
+def test_a_verdict_counts_the_controllers_that_stay() -> None:
+    assert verdict(kraft([], quorum=voters(0, 0.1, 9, 0.1, 0.1)), 102).controllers_left == (3, 5)
+
+
+def test_with_zookeeper_the_broker_that_is_controller_is_marked() -> None:
+    assert [each.id for each in assess_stop(zookeeper([])).verdicts if each.is_active] == [2]
+
+
+def test_nobody_is_waited_for_whose_return_would_spare_only_some_partitions() -> None:
+    rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3))]
+    snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
+    assert said(verdict(snapshot, nodes=(1, 2))) == ("block refuses-writes",)
+
+
+def test_what_several_do_together_names_each_partition_once() -> None:
+    rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3)), partition(2, (2, 3, 4), (2, 3))]
+    snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
+    (block,) = combine_verdicts(assess_stop(snapshot, (1, 2))).blocks
+    assert block == UnsafeReason(ReasonKind.REFUSES_WRITES, 3, (("orders", (0, 1, 2)),))

@@ -1,0 +1,116 @@
+"""What a round of restarts sees of a snapshot."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import BrokerState, ControllerProbe
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.restarts.judge import assess_stop
+from ktui.adapters.restarts.observation import count_displaced_leaders, node_statuses, unexplained_problems
+from tests.tui.builders import (
+    NOW,
+    broker,
+    kraft,
+    partition,
+    quorum,
+    small,
+    topic,
+    without_broker_2,
+    zookeeper,
+)
+
+
+def test_leaders_that_are_away_are_those_that_could_come_back() -> None:
+    rows = [
+        partition(0, (1, 2, 3)),
+        partition(1, (1, 2, 3), leader=2),
+        partition(2, (1, 2, 3), (2, 3), leader=2),
+        partition(3, (3, 1, 2), leader=1),
+    ]
+    assert count_displaced_leaders(
+        kraft([topic("a", rows), topic("b", rows[1:2]), topic("c", 6)]).topics
+    ) == {
+        1: 2,
+        3: 1,
+    }
+
+
+def test_brokers_with_what_is_behind_on_them() -> None:
+    snapshot = without_broker_2(small())
+    one, two, three = (node for node in node_statuses(snapshot) if not node.is_controller)
+    assert (one.is_up, two.is_up, three.is_up) == (True, False, True)
+    assert (two.since, two.behind, two.copies) == (NOW - 41, 30, 30)
+    assert one.may_stop is None
+    assert one.leaders_away is None
+
+
+def test_verdicts_and_who_does_not_answer_come_from_the_judgement() -> None:
+    snapshot = kraft([topic("a", [partition(0, (1, 2, 3), (1, 2, 3))])])
+    nodes = {node.id: node for node in node_statuses(snapshot, assess_stop(snapshot, answering=(1, 2)), {})}
+    assert [id for id, node in nodes.items() if not node.is_up] == [3]
+    assert nodes[3].is_only_silent
+    assert nodes[1].may_stop is False
+    assert nodes[1].leaders_away == 0
+
+
+def test_controllers_by_the_quorum_and_without_one_by_their_own_answers() -> None:
+    def controllers(**fields: object) -> list[tuple[int, bool, bool]]:
+        nodes = node_statuses(kraft([], **fields))
+        return [(node.id, node.is_up, node.is_active) for node in nodes if node.is_controller]
+
+    assert controllers() == [(101, True, True), (102, True, False), (103, True, False)]
+    assert [is_up for _, is_up, _ in controllers(quorum=quorum(behind_s=30.0))] == [True, False, False]
+    asked = (ControllerProbe(101, None, answers=False), ControllerProbe(102, None, answers=True))
+    assert controllers(quorum=None, controller=None, controllers=asked) == [
+        (101, False, False),
+        (102, True, False),
+    ]
+    behind_a_firewall = tuple(replace(each, answers=False) for each in asked)
+    assert controllers(quorum=None, controller=None, controllers=behind_a_firewall) == []
+
+
+def test_with_zookeeper_the_controller_is_a_broker() -> None:
+    assert [node.id for node in node_statuses(zookeeper([])) if node.is_active] == [2]
+
+
+@pytest.mark.parametrize(
+    ("about", "kind", "restarting", "is_told"),
+    [
+        (ProblemSubject(broker=2), ProblemKind.BROKER_MISSING, (2,), False),
+        (ProblemSubject(broker=2), ProblemKind.DISK_FULL, (1,), True),
+        (ProblemSubject(controller=102), ProblemKind.CONTROLLER_MISSING, (102,), False),
+        (ProblemSubject(topic="a", partitions=(0,)), ProblemKind.PARTITIONS_OFFLINE, (1,), False),
+        (ProblemSubject(topic="a", partitions=(0, 1)), ProblemKind.UNDER_MIN_ISR, (1,), True),
+        (ProblemSubject(topic="a", partitions=(0,)), ProblemKind.PARTITIONS_OFFLINE, (), True),
+        (ProblemSubject(place="*"), ProblemKind.UNDER_MIN_ISR, (1,), False),
+        (ProblemSubject(place="*"), ProblemKind.UNDER_MIN_ISR, (), True),
+        (ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK, (1,), True),
+    ],
+)
+def test_what_no_restart_explains(
+    about: ProblemSubject, kind: ProblemKind, restarting: Collection[int], is_told: bool
+) -> None:
+    snapshot = kraft(
+        [topic("a", [partition(0, (1, 2)), partition(1, (2, 3))])], brokers=(broker(1), broker(2))
+    )
+    problem = Problem(kind, about, Severity.RED)
+    assert list(unexplained_problems([problem], snapshot, restarting)) == [problem.key] * is_told
+    assert not list(unexplained_problems([replace(problem, severity=Severity.AMBER)], snapshot, ()))
+
+
+def test_a_copy_that_drops_out_elsewhere_is_trouble_too() -> None:
+    snapshot = kraft([topic("a", [partition(0, (2, 3), (2,))])])
+    problem = Problem(
+        ProblemKind.UNDER_REPLICATED, ProblemSubject(topic="a", partitions=(0,)), Severity.AMBER
+    )
+    assert list(unexplained_problems([problem], snapshot, (1,))) == [problem.key]
+    assert not list(unexplained_problems([problem], snapshot, (3,)))
+
+
+def test_one_that_is_shutting_down_is_not_up() -> None:
+    brokers = (broker(1, BrokerState.SHUTTING_DOWN), broker(2, BrokerState.FENCED))
+    assert not any(node.is_up for node in node_statuses(kraft([], brokers=brokers, quorum=None)))

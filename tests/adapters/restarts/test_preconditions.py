@@ -1,0 +1,132 @@
+"""A yes needs every precondition verified. These cases use hand-made snapshots."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+from itertools import combinations, product
+
+import pytest
+
+from ktui.adapters.cluster.model import (
+    NO_ZOOKEEPER,
+    BrokerState,
+    ClusterSnapshot,
+    Controller,
+    Mode,
+    Quorum,
+    QuorumReplica,
+    ReadFailure,
+)
+from ktui.adapters.restarts.judge import assess_stop
+from tests.adapters.restarts.test_judge import orders, said, verdict, voters
+from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
+
+HEALTHY = [orders((1, 2, 3), (1, 2, 3), 2)]
+
+
+def combined(*, missing: Collection[int], dead: Collection[int] = ()) -> ClusterSnapshot:
+    """Build three combined nodes. The `missing` brokers are down, and so are the `dead` controllers."""
+    ids = (1, 2, 3)
+    replicas = tuple(QuorumReplica(node, 500, 0, 600.0 if node in dead else 0.1) for node in ids)
+    return kraft(
+        [orders(ids, [node for node in ids if node not in missing], 1)],
+        brokers=tuple(
+            broker(node, BrokerState.MISSING if node in missing else BrokerState.UP) for node in ids
+        ),
+        quorum=Quorum(1, 7, 500, replicas, ()),
+        controller=Controller(1, 7, "quorum"),
+    )
+
+
+def test_each_role_has_its_own_preconditions() -> None:
+    of_a_broker = {
+        "metadata",
+        "controller",
+        "brokers",
+        "topics",
+        "replica-lists",
+        "reassignments",
+        "partitions",
+    }
+    for found, expected in (
+        (verdict(kraft(HEALTHY)), of_a_broker),
+        (verdict(kraft(HEALTHY), 102), {"metadata", "controller", "quorum"}),
+        (verdict(combined(missing=())), of_a_broker | {"quorum"}),
+        (verdict(zookeeper(HEALTHY)), of_a_broker | {"zookeeper"}),
+    ):
+        assert found.preconditions == dict.fromkeys(expected, "verified")
+
+
+@pytest.mark.parametrize("snapshot", [zookeeper(HEALTHY), kraft(HEALTHY, mode=Mode.MIGRATING)])
+def test_no_stop_while_zookeeper_is_down(snapshot: ClusterSnapshot) -> None:
+    down = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
+    found = verdict(replace(snapshot, faults=(down,)))
+    assert said(found) == ("block no-zookeeper",)
+    assert found.answer == "no"
+
+
+@pytest.mark.parametrize("mode", list(Mode))
+def test_no_stop_without_a_known_controller(mode: Mode) -> None:
+    found = verdict(kraft(HEALTHY, mode=mode, quorum=None, controller=None))
+    assert not found.may_stop
+    assert found.unverified == ("controller",)
+
+
+def test_no_stop_while_brokers_name_a_dead_controller() -> None:
+    brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
+    assert not verdict(zookeeper([orders((1, 3), (1, 3), 1)], brokers=brokers)).may_stop
+
+
+def test_no_stop_while_the_quorum_leader_has_lost_its_followers() -> None:
+    assert said(verdict(kraft(HEALTHY, quorum=voters(0, 9, 9)))) == ("block no-majority 102 103",)
+
+
+def test_a_combined_node_that_recovers_its_logs_still_votes() -> None:
+    found = verdict(combined(missing={2, 3}, dead={3}), 2)
+    assert (found.is_away, said(found)) == (False, ("block no-majority 3",))
+    assert not assess_stop(combined(missing={2}), (2, 3)).may_stop
+
+
+def test_a_combined_node_is_away_when_both_roles_are_down() -> None:
+    assert verdict(combined(missing={3}, dead={3}), 3).is_away
+
+
+def test_a_missing_broker_may_be_a_voter_while_the_quorum_is_unknown() -> None:
+    assert not verdict(replace(combined(missing={2}), quorum=None, controller=None), 2).may_stop
+
+
+def test_the_only_controller_is_not_stopped_together_with_a_broker() -> None:
+    found = verdict(kraft(HEALTHY, quorum=voters(0)), 101, nodes=(1, 101))
+    assert said(found) == ("block no-majority",)
+
+
+def test_no_stop_without_replica_lists() -> None:
+    found = verdict(kraft([topic("orders", [partition(index, (), leader=1) for index in range(3)])]))
+    assert (found.may_stop, found.leaders) == (False, 3)
+    assert (found.answer, found.unverified) == ("unknown", ("replica-lists", "partitions"))
+
+
+def test_reassignments_must_be_known_only_for_a_broker_with_an_out_of_sync_replica() -> None:
+    unread = ReadFailure("reassignments", "cluster", "timed out", NOW)
+    snapshot = kraft([orders((2, 3, 1), (2, 3), 1)], faults=(unread,))
+    assert not verdict(snapshot).may_stop
+    assert verdict(snapshot).unverified == ("reassignments",)
+    assert verdict(snapshot, 2).may_stop
+
+
+@pytest.mark.parametrize("nodes", [(1,), (1, 2)])
+@pytest.mark.parametrize("factor", [1, 2, 3, 4])
+def test_a_yes_without_min_isr_holds_for_every_min_isr(factor: int, nodes: tuple[int, ...]) -> None:
+    """Any partition that the real value would put in a warning must be in a warning too."""
+    replicas, brokers = range(1, factor + 1), tuple(map(broker, range(1, 5)))
+    isrs = [isr for size in replicas for isr in combinations(replicas, size)]
+    for isr, min_isr, is_strict, margin in product(isrs, range(1, 6), (False, True), (0, 1)):
+        unread, read = (
+            kraft([orders(replicas, isr, value, strict=is_strict)], brokers=brokers)
+            for value in (None, min_isr)
+        )
+        blind, informed = (verdict(each, nodes=nodes, margin=margin) for each in (unread, read))
+        if blind.may_stop:
+            assert informed.may_stop, (isr, min_isr)
+            assert blind.warnings or not informed.warnings, (isr, min_isr)

@@ -1,0 +1,163 @@
+"""The requests behind a yes: replica listings for hidden topics, and a read that proves ZooKeeper is up."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.api_versions import ApiVersions
+from ktui.adapters.client.requests.metadata.missing import MissingNames
+from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupportedError
+from ktui.adapters.restarts import probes, stop_check
+from ktui.adapters.restarts.model import StopVerdict
+from ktui.adapters.restarts.stop_check import StopCheck
+from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.adapters.restarts.test_stop_check import WELL, check, snapshot
+from tests.tui.builders import zookeeper
+
+DENIED = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")
+
+
+@dataclass
+class Configs:
+    """How the brokers respond to DescribeConfigs and ApiVersions."""
+
+    error: AdapterError | None = None
+    is_denied: bool = False
+    is_migrating: bool = False
+    migrated: Sequence[int] = ()
+    """The brokers that already run in KRaft mode."""
+    asked: list[int] = field(default_factory=list)
+    """The brokers that received a request for topics."""
+
+    async def of_topics(self, link: Any, names: Sequence[str], _: object) -> TopicSettingsResponse:
+        self.asked.append(link.node)
+        if self.error is not None:
+            raise self.error
+        if self.is_denied:
+            return TopicSettingsResponse({}, dict.fromkeys(names, DENIED))
+        return TopicSettingsResponse(dict.fromkeys(names, TopicSettings(min_isr=2)), {})
+
+    async def versions(self, link: Any) -> ApiVersions:
+        api = ApiKey.DESCRIBE_QUORUM if link.node in self.migrated else ApiKey.LEADER_AND_ISR
+        return ApiVersions({api: VersionRange(0, 1)}, is_migrating=self.is_migrating)
+
+
+@pytest.fixture(autouse=True)
+def configs(monkeypatch: pytest.MonkeyPatch) -> Configs:
+    made = Configs()
+    monkeypatch.setattr(stop_check, "RECHECK_DELAY_S", 0)
+    monkeypatch.setattr(probes, "fetch_topic_settings", made.of_topics)
+    monkeypatch.setattr(probes, "api_versions", made.versions)
+    return made
+
+
+@pytest.fixture
+def brokers() -> LivingBrokers:
+    return LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
+
+
+def on_zookeeper() -> ClusterSnapshot:
+    return zookeeper(snapshot().topics)
+
+
+async def verdict_of(checking: StopCheck) -> StopVerdict:
+    return (await checking.check()).verdicts[0]
+
+
+@pytest.mark.parametrize(("error", "is_permanent"), [(NoResponseError("timed out"), False), (DENIED, True)])
+async def test_every_live_broker_must_list_its_replicas(
+    brokers: LivingBrokers, error: AdapterError, is_permanent: bool
+) -> None:
+    brokers.errors[3, ApiKey.DESCRIBE_LOG_DIRS] = error
+    found = await verdict_of(check(brokers, 1))
+    assert (found.answer, found.unverified) == ("unknown", ("topics", "partitions"))
+    (block,) = found.blocks
+    assert (block.detail, block.is_permanent) == (
+        f"broker 3 did not list its replicas: {error}",
+        is_permanent,
+    )
+
+
+async def test_a_topic_that_only_a_log_directory_names_blocks_the_stop(
+    brokers: LivingBrokers, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def all_hidden(_: object, names: Sequence[str]) -> MissingNames:
+        return MissingNames(hidden=list(names))
+
+    monkeypatch.setattr("ktui.adapters.polling.hidden_topics.classify_missing_topics", all_hidden)
+    brokers.bytes[2] = {"orders": {0: 1}, "payroll": {0: 1}}
+    (block,) = (await verdict_of(check(brokers, 1))).blocks
+    assert block.detail == "needs Describe on Topic for 1 more topic"
+
+
+async def test_listings_are_reused_until_they_expire(
+    brokers: LivingBrokers, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    checking = check(brokers, 1)
+    await checking.check()
+    assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 1
+    monkeypatch.setattr(probes, "LISTING_MAX_AGE_S", -1)
+    await checking.check()
+    assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 2
+
+
+async def test_without_z_every_check_needs_fresh_topic_configs(
+    brokers: LivingBrokers, configs: Configs
+) -> None:
+    checking = check(brokers, 1, known=on_zookeeper())
+    assert (await verdict_of(checking)).may_stop
+    assert configs.asked == [2, 2]
+    configs.error = NoResponseError("timed out")
+    found = await verdict_of(checking)
+    assert (found.answer, found.unverified) == ("unknown", ("zookeeper",))
+
+
+async def test_a_refusal_does_not_prove_that_zookeeper_is_up(
+    brokers: LivingBrokers, configs: Configs
+) -> None:
+    configs.is_denied = True
+    assert (await verdict_of(check(brokers, 1, known=on_zookeeper()))).unverified == ("zookeeper",)
+
+
+async def test_a_cluster_without_topics_needs_z() -> None:
+    empty = LivingBrokers(dict.fromkeys((1, 2, 3), ()))
+    (block,) = (await verdict_of(check(empty, 1, known=zookeeper([])))).blocks
+    assert "pass -z" in str(block.detail)
+
+
+@pytest.mark.parametrize(
+    ("responds", "error", "answer"), [(True, None, "yes"), (False, None, "no"), (True, "stale", "unknown")]
+)
+async def test_with_z_zookeeper_itself_is_read(
+    brokers: LivingBrokers, configs: Configs, responds: bool, error: str | None, answer: str
+) -> None:
+    async def read() -> None:
+        if not responds:
+            raise NoResponseError("connection refused")
+
+    source: Any = SimpleNamespace(registrations=read, last_error=lambda: error)
+    direct = probes.StopProbes(brokers.pool, source, timeout_s=5)
+    found = await verdict_of(StopCheck(brokers.pool, on_zookeeper, (1,), timeout_s=5, probes=direct))
+    assert (found.answer, configs.asked) == (answer, [])
+
+
+async def test_a_migration_is_noticed_without_z(brokers: LivingBrokers, configs: Configs) -> None:
+    configs.is_migrating, brokers.quorum_error = True, NotSupportedError("no DescribeQuorum")
+    (block,) = (await verdict_of(check(brokers, 1, known=on_zookeeper()))).blocks
+    assert "--bootstrap-controller" in str(block.detail)
+
+
+async def test_a_migrated_broker_cannot_vouch_for_zookeeper(brokers: LivingBrokers, configs: Configs) -> None:
+    configs.migrated = (1, 2)
+    assert (await verdict_of(check(brokers, 1, known=replace(snapshot(), mode=Mode.MIGRATING)))).may_stop
+    assert set(configs.asked) == {3}

@@ -1,0 +1,166 @@
+"""All living brokers are asked, twice, and a yes needs all of them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.restarts import stop_check
+from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, StopAssessment
+from ktui.adapters.restarts.stop_check import StopCheck
+from tests.adapters.client.requests.metadata.answers import P, T, topic
+from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.tui.builders import broker, kraft
+from tests.tui.builders import topic as known_topic
+
+WELL = (topic("orders", 2),)
+SHORT = (T("orders", (P(0), P(1, isr=(1, 2)))),)
+
+
+@pytest.fixture(autouse=True)
+def _at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(stop_check, "RECHECK_DELAY_S", 0)
+
+
+def snapshot() -> ClusterSnapshot:
+    return kraft([known_topic("orders", 2, id=WELL[0].id.bytes if WELL[0].id else None)])
+
+
+def check(brokers: LivingBrokers, *nodes: int, known: ClusterSnapshot | None = None) -> StopCheck:
+    held = snapshot() if known is None else known
+    return StopCheck(brokers.pool, lambda: held, nodes or None, timeout_s=5)
+
+
+def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, tuple[int, ...]]]:
+    verdict = judgement.verdict_for(node)
+    assert verdict is not None
+    return [(reason.kind, reason.waits_for) for reason in verdict.blocks]
+
+
+async def test_all_are_asked_twice() -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
+    assert (await check(brokers).check()).may_stop
+    asked = [node for node, key in brokers.asked if key == ApiKey.METADATA]
+    assert sorted(filter(None, asked)) == [1, 1, 2, 2, 3, 3]
+
+
+@pytest.mark.parametrize("doubting", [1, 2, 3])
+async def test_a_copy_is_in_sync_if_all_brokers_say_so(doubting: int) -> None:
+    brokers = LivingBrokers({**dict.fromkeys((1, 2, 3), WELL), doubting: SHORT})
+    found = await check(brokers).check()
+    assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,))]
+    assert blocks(found, 3) == []
+
+
+async def test_one_that_does_not_answer_counts_for_nothing() -> None:
+    found = await check(LivingBrokers(dict.fromkeys((1, 2), WELL))).check()
+    assert blocks(found) == [(ReasonKind.REFUSES_WRITES, (3,)), (ReasonKind.UNKNOWN, (3,))]
+
+
+async def test_one_that_is_away_is_not_asked() -> None:
+    known = replace(snapshot(), brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
+    brokers = LivingBrokers(dict.fromkeys((1, 2), WELL))
+    assert blocks(await check(brokers, known=known).check()) == [(ReasonKind.REFUSES_WRITES, (3,))]
+    assert 3 not in {node for node, _ in brokers.asked}
+
+
+async def test_a_yes_has_to_last_for_two_looks() -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
+    asking = check(brokers, 1)
+    assert (await asking.check()).may_stop
+    brokers.topics[1] = SHORT
+    assert not (await asking.check()).may_stop
+    brokers.topics[1] = WELL
+    assert not (await asking.check()).may_stop
+    assert (await asking.check()).may_stop
+
+
+async def test_nobody_answers() -> None:
+    with pytest.raises(NoResponseError):
+        await check(LivingBrokers({})).check()
+
+
+async def test_the_quorum_is_asked_itself() -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), voters={101: 0, 102: 0, 103: 2600})
+    found = await check(brokers).check()
+    assert blocks(found, 101) == [(ReasonKind.NO_MAJORITY, (103,))]
+    assert blocks(found, 103) == []
+
+
+async def test_a_leader_that_answers_counts_more_than_that_there_was_none() -> None:
+    known = replace(snapshot(), has_no_controller=True)
+    assert (await check(LivingBrokers(dict.fromkeys((1, 2, 3), WELL)), known=known).check()).may_stop
+
+
+async def test_a_quorum_that_does_not_answer_is_not_known() -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
+    verdict = (await check(brokers).check()).verdict_for(1)
+    assert verdict is not None
+    assert [reason.unseen for reason in verdict.blocks] == [MissingEvidence.CONTROLLERS]
+
+
+async def test_who_may_not_ask_for_the_quorum_takes_what_is_known() -> None:
+    refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
+    assert (await check(brokers).check()).may_stop
+
+
+async def test_a_no_says_how_long_it_takes_at_this_pace(monkeypatch: pytest.MonkeyPatch) -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), SHORT))
+    left = iter((900, 600))
+    now = iter((100.0, 110.0))
+
+    async def measured(*_: object) -> stop_check.ReplicaGaps:
+        return stop_check.ReplicaGaps(next(now), {("orders", 1, 3): next(left)})
+
+    monkeypatch.setattr(stop_check, "measure_replica_gaps", measured)
+    verdict = (await check(brokers).check()).verdict_for(1)
+    assert verdict is not None
+    assert [reason.ready_in_s for reason in verdict.blocks] == [20.0]
+
+
+async def test_a_controller_is_not_stopped_while_the_quorum_does_not_answer() -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
+    assert not (await check(brokers, 102).check()).may_stop
+
+
+async def test_controllers_that_were_not_known_take_two_looks_as_well() -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
+    asking = check(brokers)
+    await asking.check()
+    brokers.quorum_error = None
+    assert blocks(await asking.check(), 102) == [(ReasonKind.UNKNOWN, ())]
+    assert blocks(await asking.check(), 102) == []
+
+
+async def test_who_will_never_be_told_of_the_controllers_could_not_look() -> None:
+    refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
+    found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).check()
+    (block,) = found.blocks
+    assert (found.answer, block.is_permanent, block.detail) == ("unknown", True, str(refusal))
+
+
+async def looks_taken(asking: StopCheck, brokers: LivingBrokers) -> int:
+    brokers.asked.clear()
+    await asking.check()
+    return brokers.asked.count((1, ApiKey.METADATA))
+
+
+async def test_a_yes_from_before_a_failure_or_of_long_ago_confirms_nothing(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
+    asking = check(brokers)
+    assert [await looks_taken(asking, brokers) for _ in range(2)] == [2, 1]
+    well, brokers.topics = brokers.topics, {}
+    with pytest.raises(NoResponseError):
+        await asking.check()
+    brokers.topics = well
+    assert await looks_taken(asking, brokers) == 2
+    monkeypatch.setattr(stop_check, "MAX_CHECK_AGE_S", -1)
+    assert await looks_taken(asking, brokers) == 2

@@ -1,0 +1,120 @@
+"""What is asked of a registry, and that what is known stays known while it is gone."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from uuid import UUID
+
+import pytest
+
+from ktui.adapters.schemas.subject_cache import REFRESH_INTERVAL_S, ShownSubjects, SubjectCache
+from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
+from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.adapters.schemas.living_registry import CONFLUENT_5_4, CONFLUENT_7, LivingRegistry
+
+ORDER = {"type": "record", "name": "Order", "fields": []}
+
+
+class Reader:
+    """Looks into a book until it has nothing left to ask."""
+
+    def __init__(self, url: str, clock: Callable[[], float] = lambda: 0.0) -> None:
+        self._told = asyncio.Event()
+        self.book = SubjectCache(SubjectRegistry(url, 5), self._told.set, clock)
+
+    async def look(self, wish: ShownSubjects) -> None:
+        self.book.set_visible(wish)
+        while self.book._tasks:
+            self._told.clear()
+            await self._told.wait()
+
+
+async def test_a_question_without_an_answer_takes_nothing_away() -> None:
+    now = [0.0]
+    with StubRegistry() as stub:
+        stub.add_subject("a", ORDER)
+        reader = Reader(stub.url, lambda: now[0])
+        await reader.look(ShownSubjects(["a"], "a"))
+        book, page = reader.book, SubjectVersion("a", 1)
+        subject = book.subjects["a"]
+        assert book.pages[page].text.startswith("{")
+        now[0] = REFRESH_INTERVAL_S
+        stub.answers = dict.fromkeys(stub.answers, 500)
+        await reader.look(ShownSubjects(["a"], "a"))
+        assert (book.subjects["a"], set(book.pages)) == (subject, {page})
+        assert (book.names, book.error) == (("a",), "the registry returned HTTP 500")
+        assert book.problems == {"a": "the registry returned HTTP 500"}
+
+
+async def test_nothing_is_asked_that_is_not_shown() -> None:
+    with StubRegistry() as stub:
+        for name in ("a", "b", "c"):
+            stub.add_subject(name, ORDER, rule="FULL")
+        reader = Reader(stub.url)
+        await reader.look(ShownSubjects(["a", "b"]))
+        assert sorted(stub.asked) == [
+            "/config", "/config/a", "/config/b", "/subjects", "/subjects/a/versions/latest",
+            "/subjects/b/versions/latest",
+        ]  # fmt: skip
+
+
+async def test_who_refers_to_a_version_and_whom_it_refers_to() -> None:
+    with LivingRegistry() as server:
+        server.add("item", ORDER)
+        server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
+        reader = Reader(server.url)
+        await reader.look(ShownSubjects(["item"], "item"))
+        assert reader.book.pages[SubjectVersion("item", 1)].users == (SubjectVersion("cart", 1),)
+
+
+async def test_a_context_has_ids_of_its_own() -> None:
+    with LivingRegistry() as server:
+        server.add(":.eu:item", ORDER)
+        server.add(":.eu:cart", '"Order"', "AVRO", ("Order", ":.eu:item", 1))
+        server.add("other", '"int"')
+        server.versions[-1].id = server.versions[-2].id
+        reader = Reader(server.url)
+        await reader.look(ShownSubjects([":.eu:item"], ":.eu:item"))
+        assert reader.book.pages[SubjectVersion(":.eu:item", 1)].users == (SubjectVersion(":.eu:cart", 1),)
+
+
+async def test_where_the_schema_of_a_record_stands() -> None:
+    with LivingRegistry(CONFLUENT_7) as server:
+        met = (server.add("shop.Order", ORDER), "orders")
+        reader = Reader(server.url)
+        await reader.look(ShownSubjects(met=[met, (99, "orders")]))
+        assert reader.book.places == {met: (SubjectVersion("shop.Order", 1),)}
+        assert reader.book.problems == {(99, "orders"): "schema 99 is not in the registry"}
+
+
+@pytest.mark.parametrize("subject", [":.eu:orders-value", ":.eu:orders-key"])
+async def test_of_two_schemas_with_one_id_that_of_the_topic_is_found(subject: str) -> None:
+    with LivingRegistry(CONFLUENT_7) as server:
+        ids = {server.add("carts-value", '"int"'), server.add(subject, ORDER)}
+        assert ids == {1}
+        reader = Reader(server.url)
+        await reader.look(ShownSubjects(met=[(1, "orders"), (1, "carts")]))
+        assert reader.book.places == {
+            (1, "orders"): (SubjectVersion(subject, 1),),
+            (1, "carts"): (SubjectVersion("carts-value", 1),),
+        }
+
+
+async def test_an_older_registry_is_asked_for_the_subjects_of_the_topic() -> None:
+    with LivingRegistry(CONFLUENT_5_4) as server:
+        server.add("orders-value", '"int"')
+        met = (server.add("orders-value", ORDER), "orders")
+        reader = Reader(server.url)
+        await reader.look(ShownSubjects(met=[met]))
+        assert reader.book.places == {met: (SubjectVersion("orders-value", 2),)}
+
+
+async def test_and_so_is_one_that_knows_a_schema_by_its_guid() -> None:
+    guid = UUID("89791762-2336-4186-9674-299b90a802e2")
+    with LivingRegistry() as server:
+        server.add("orders-value", ORDER)
+        server.guids[str(guid)] = 1
+        reader = Reader(server.url)
+        await reader.look(ShownSubjects(met=[(guid, "orders")]))
+        assert reader.book.places == {(guid, "orders"): (SubjectVersion("orders-value", 1),)}

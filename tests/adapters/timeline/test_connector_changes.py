@@ -1,0 +1,106 @@
+"""Connectors that fail and recover, as the timeline tells of them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ktui.adapters.connectors.model import Connector, ConnectorTask
+from ktui.tui.text.events import summarize_event_group
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic
+
+TRACE = "a.b.ConnectException: outer\nCaused by: a.b.LoginException: no bucket"
+OTHER = "a.b.DataException: no such table"
+
+
+def sink(name: str, *tasks: str, state: str = "RUNNING", trace: str = TRACE) -> Connector:
+    return Connector(
+        name,
+        "sink",
+        state,
+        "w",
+        tuple(
+            ConnectorTask(place, task, "w", trace if task == "FAILED" else None)
+            for place, task in enumerate(tasks)
+        ),
+        trace=trace if state == "FAILED" else None,
+    )
+
+
+class Watched(ScriptedCluster):
+    def __init__(self, *connectors: Connector) -> None:
+        super().__init__()
+        self.load(topic("a"))
+        self.see(*connectors)
+
+    def see(self, *connectors: Connector) -> list[str]:
+        """The stories as `ktui events` writes them, a second later."""
+        self.now += 1
+        self.reducer.timeline.connectors_changed(self.stamp(), connectors)
+        self.reducer.settle()
+        return [summarize_event_group(story) for story in self.stories]
+
+
+def test_a_task_that_fails_and_runs_again_is_one_story() -> None:
+    scripted = Watched(sink("to-s3", "RUNNING", "RUNNING", "RUNNING"))
+    assert scripted.see(sink("to-s3", "RUNNING", "RUNNING", "FAILED")) == [
+        "task 2 of to-s3 failed: no bucket (LoginException), ongoing"
+    ]
+    scripted.see(sink("to-s3", "RUNNING", "RUNNING", "RESTARTING"))
+    assert len(scripted.told) == 1
+    assert scripted.see(sink("to-s3", "RUNNING", "RUNNING", "RUNNING")) == [
+        "task 2 of to-s3 failed: no bucket (LoginException), resolved after 2.0s"
+    ]
+    assert [str(entry.kind) for entry in scripted.told] == ["connector-failed", "connector-recovered"]
+    assert (scripted.told[0].connector, scripted.told[0].tasks) == ("to-s3", (2,))
+
+
+def test_tasks_that_fail_one_after_the_other_are_named_together() -> None:
+    scripted = Watched(sink("to-s3", "RUNNING", "RUNNING"))
+    scripted.see(sink("to-s3", "RUNNING", "FAILED"))
+    assert scripted.see(sink("to-s3", "FAILED", "FAILED")) == [
+        "tasks 0, 1 of to-s3 failed: no bucket (LoginException), ongoing"
+    ]
+
+
+def test_what_had_failed_when_it_was_first_looked_at_is_no_event() -> None:
+    scripted = Watched(sink("to-s3", "FAILED", "FAILED"))
+    assert scripted.see(sink("to-s3", "FAILED", "FAILED"), sink("new", "RUNNING")) == []
+    assert scripted.see(sink("to-s3", "FAILED", "RUNNING")) == ["task 1 of to-s3  running again"]
+
+
+def test_another_cluster_that_answers_later_has_not_just_failed() -> None:
+    here, there = sink("a", "RUNNING"), replace(sink("b", "FAILED"), connect="http://there")
+    scripted = Watched(here)
+    assert scripted.see(here, there) == []
+    assert scripted.see(
+        here, replace(there, tasks=(*there.tasks, ConnectorTask(1, "FAILED", "w", OTHER)))
+    ) == ["task 1 of b failed: no such table (DataException), ongoing"]
+
+
+def test_many_that_fail_together_are_one_story_until_the_last_is_well() -> None:
+    names = [f"c{number}" for number in range(12)]
+    scripted = Watched(*(sink(name, "RUNNING") for name in names))
+    (told,) = scripted.see(*(sink(name, "FAILED") for name in names))
+    assert told.startswith("12 connectors failed: c0, c1, c2, ")
+    scripted.see(*(sink(name, "FAILED" if name == "c3" else "RUNNING") for name in names))
+    assert scripted.stories[0].is_open
+    scripted.see(*(sink(name, "RUNNING") for name in names if name != "c3"))
+    assert not scripted.stories[0].is_open
+    assert len(scripted.stories) == 1
+
+
+def test_a_failure_later_is_a_story_of_its_own_and_another_cause_is_told() -> None:
+    scripted = Watched(sink("a", "RUNNING", "RUNNING"), sink("b", "RUNNING"))
+    scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", "RUNNING"))
+    scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", state="FAILED", trace=OTHER))
+    assert [summarize_event_group(story) for story in scripted.stories] == [
+        "task 0 of a failed: no bucket (LoginException), ongoing",
+        "connector b failed: no such table (DataException), ongoing",
+    ]
+    scripted.see(sink("a", "FAILED", "RUNNING", trace=OTHER), sink("b", "PAUSED", state="PAUSED"))
+    assert [entry.detail for entry in scripted.told] == [
+        "no bucket (LoginException)",
+        "no such table (DataException)",
+        None,
+        "no such table (DataException)",
+    ]

@@ -1,0 +1,132 @@
+"""Servers that are asked again and again."""
+
+from __future__ import annotations
+
+import http.client
+import ssl
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any, Final
+from urllib.error import HTTPError
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.web_address import WebAddress, parse_web_address
+from ktui.adapters.records.decoding.registry_client import RegistryError
+from ktui.adapters.schemas.subjects import SubjectRegistry
+from ktui.adapters.tunnels.json_client import JsonHttpClient
+from ktui.adapters.tunnels.parse import parse_via
+from tests.support.network.proxies import Socks
+
+CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
+
+
+class Lasting(BaseHTTPRequestHandler):
+    """Leaves connections open, as most servers do; `/…` of `answers` is what it says."""
+
+    protocol_version = "HTTP/1.1"
+    answers: Any
+
+    def do_GET(self) -> None:
+        body = self.server.answers.get(self.path)  # type: ignore[attr-defined]
+        self.send_response(404 if body is None else 200)
+        self.send_header("Content-Length", str(len(body or b"no")))
+        self.end_headers()
+        self.wfile.write(body or b"no")
+
+    def log_message(self, format: str, *arguments: object) -> None:
+        """Nothing is printed."""
+
+
+class Server(ThreadingHTTPServer):
+    daemon_threads = True
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Lasting)
+        self.answers: dict[str, bytes] = {"/a": b"[1]"}
+        self.connections: list[Any] = []
+
+    def process_request(self, request: Any, client_address: Any) -> None:
+        self.connections.append(request)
+        super().process_request(request, client_address)
+
+    @property
+    def address(self) -> WebAddress:
+        return parse_web_address(f"http://127.0.0.1:{self.server_port}", "")
+
+
+@contextmanager
+def serving(tls: ssl.SSLContext | None = None) -> Iterator[Server]:
+    server = Server()
+    if tls is not None:
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+    threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+    try:
+        yield server
+    finally:
+        server.shutdown()
+        server.server_close()
+
+
+def test_one_connection_serves_many_questions() -> None:
+    with serving() as server:
+        asking = JsonHttpClient(server.address, 20, None, None)
+        for _ in range(3):
+            assert asking.request("/a") == b"[1]"
+            with pytest.raises(HTTPError) as caught:
+                asking.request("/unknown")
+            caught.value.close()
+        assert len(server.connections) == 1
+
+
+def test_a_connection_that_the_server_closed_is_not_used() -> None:
+    with serving() as server:
+        asking = JsonHttpClient(server.address, 20, None, None)
+        for count in (1, 2):
+            assert asking.request("/a") == b"[1]"
+            assert len(server.connections) == count
+            server.shutdown_request(server.connections[-1])
+
+
+def test_also_through_a_proxy() -> None:
+    with serving() as server, Socks() as proxy:
+        asking = JsonHttpClient(server.address, 20, parse_via(f"socks5://{proxy.address}"), None)
+        assert [asking.request("/a") for _ in range(3)] == [b"[1]"] * 3
+        assert len(proxy.asked) == 1
+
+
+def test_half_an_answer_is_none() -> None:
+    with serving() as server:
+
+        class Half(bytes):
+            def __len__(self) -> int:
+                return 100
+
+        server.answers["/half"] = Half(b"[")
+        asking = JsonHttpClient(server.address, 0.3, None, None)
+        until = time.monotonic() + 20
+        with pytest.raises((TimeoutError, http.client.IncompleteRead)):
+            asking.request("/half")
+        assert time.monotonic() < until
+        assert asking.request("/a") == b"[1]"
+
+
+def test_a_registry_with_a_certificate_of_the_brokers_authority(tmp_path: Path) -> None:
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(CERTIFICATES / "server.pem")
+    config = tmp_path / "client.properties"
+    config.write_text(f"ssl.truststore.type=PEM\nssl.truststore.location={CERTIFICATES / 'authority.pem'}\n")
+    target = ConnectionConfig((Address("b", 1),), command_config=str(config))
+    with serving(tls) as server:
+        server.answers["/subjects"] = b'["b", "a"]'
+        url = f"https://localhost:{server.server_port}"
+        with pytest.raises(RegistryError, match=r"not trusted .* ssl\.truststore\.location"):
+            SubjectRegistry(url, 20).names()
+        assert SubjectRegistry(url, 20, None, target.trust(url)).names() == ("a", "b")
+        assert target.trust("http://localhost") is None

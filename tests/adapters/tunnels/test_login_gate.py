@@ -1,0 +1,141 @@
+"""Refused logins on the way to a cluster, and at servers beside it, by a clock of the test's own."""
+
+from __future__ import annotations
+
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from urllib.error import HTTPError
+
+import pytest
+
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.login_backoff import LoginBackoff
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.tunnels import login_gate
+from ktui.adapters.tunnels.json_client import JsonHttpClient
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.tunnels.proxies import Proxy
+from ktui.adapters.tunnels.ssh import SshTunnel
+from ktui.adapters.tunnels.tunnel import TunnelError
+from tests.support.network.proxies import HttpConnect, Socks
+
+MINUTE, DAY = 60, 86_400
+BROKER = Address("b.invalid", 9092)
+MAKE = LoginBackoff.__init__
+SSH = """#!/bin/sh
+echo asked >> "$0.log"
+echo "ops@bastion: $(cat "$0.says")" >&2
+exit 255
+"""
+
+
+class Clock:
+    def __init__(self) -> None:
+        self.now = 0.0
+
+    def __call__(self) -> float:
+        return self.now
+
+
+@pytest.fixture
+def clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
+    """Of all logins that are begun in the test."""
+    clock = Clock()
+    monkeypatch.setattr(LoginBackoff, "__init__", lambda tries, _=None: MAKE(tries, clock))
+    return clock
+
+
+@pytest.mark.parametrize("proxy", [Socks, HttpConnect])
+def test_a_proxy_that_refuses_a_login_is_told_it_three_times(
+    proxy: type[Socks | HttpConnect], clock: Clock
+) -> None:
+    scheme = "socks5" if proxy is Socks else "http"
+    with proxy(wants_login=True) as there:
+        route = parse_via(f"{scheme}://ann:wrong@{there.address}")
+        assert isinstance(route, Proxy)
+
+        def refused(_: int = 0) -> None:
+            with pytest.raises(TunnelError, match="rejected the username and password"):
+                route.open(BROKER, 5)
+
+        with ThreadPoolExecutor(8) as all_at_once:
+            list(all_at_once.map(refused, range(8)))
+        assert there.refused == 1
+        for _ in range(30):
+            clock.now += MINUTE
+            refused()
+        assert there.refused == 3
+        clock.now += DAY
+        refused()
+        assert there.refused == 3
+        route.retry_now()
+        refused()
+        refused()
+        assert there.refused == 4
+
+
+@pytest.mark.parametrize(
+    ("says", "expected"),
+    [("Permission denied (publickey).", 3), ("Connection timed out", 20)],
+)
+def test_ssh_is_not_let_in_again_and_again(
+    says: str, expected: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    program, clock = tmp_path / "ssh", Clock()
+    program.write_text(SSH)
+    program.chmod(0o755)
+    (tmp_path / "ssh.says").write_text(says)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    route = SshTunnel("ssh:bastion", "bastion", ("bastion",), clock)
+    for _ in range(20):
+        clock.now += 90
+        for broker in range(3):
+            with pytest.raises(TunnelError, match="cannot open an SSH connection to bastion"):
+                route.open(Address(f"b{broker}", 9092), 5)
+    asked = (tmp_path / "ssh.log").read_text().count("asked")
+    assert asked == expected
+    route.retry_now()
+    with pytest.raises(TunnelError):
+        route.open(BROKER, 5)
+    assert (tmp_path / "ssh.log").read_text().count("asked") == asked + 1
+    route.log_in()
+    assert (tmp_path / "ssh.log").read_text().count("asked") == asked + 2
+
+
+class Locked(BaseHTTPRequestHandler):
+    asked = 0
+
+    def do_GET(self) -> None:
+        type(self).asked += 1
+        self.send_response(401)
+        self.end_headers()
+        self.wfile.write(b"who are you?")
+
+    def log_message(self, format: str, *arguments: object) -> None:
+        """Nothing is printed."""
+
+
+def test_a_registry_that_refuses_a_login_is_told_it_three_times(clock: Clock) -> None:
+    """Whoever asks: each screen has a client of its own."""
+    with ThreadingHTTPServer(("127.0.0.1", 0), Locked) as server:
+        threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
+        url = f"http://ann:wrong@127.0.0.1:{server.server_port}"
+
+        def refused() -> None:
+            there = JsonHttpClient(parse_web_address(url, "no address"), 5, None, None)
+            with pytest.raises(HTTPError) as caught:
+                there.request("/subjects")
+            with caught.value as error:
+                assert (error.code, error.read()) == (401, b"who are you?")
+
+        for _ in range(30):
+            clock.now += MINUTE
+            refused()
+        assert Locked.asked == 3
+        login_gate.retry_logins_now()
+        refused()
+        refused()
+        assert Locked.asked == 4
+        server.shutdown()

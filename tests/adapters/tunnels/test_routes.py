@@ -1,0 +1,274 @@
+"""Each way to a broker that is not reached directly: what goes through it, and the sentence when it fails."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+import subprocess
+import sys
+import textwrap
+import threading
+import time
+from collections.abc import Callable, Iterator
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from urllib.error import URLError
+
+import psutil
+import pytest
+
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
+from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.tunnels.web import create_opener
+from tests.adapters.client.connections.stub import METADATA, Stub, running
+from tests.adapters.client.connections.test_connection_tls import TRUST, server
+from tests.adapters.rates.test_metrics_text import STRIMZI
+from tests.support.network.proxies import RELAY, HttpConnect, Socks
+from tests.support.network.strangers import black_hole, closed_port, web_server
+from tests.support.patience import PROCESS_PATIENCE_S
+
+REQUEST = RawRequest(METADATA, 12, b"", is_flexible=True)
+LOGIN = "ann:hunter%202@"
+
+
+@pytest.fixture(params=["socks5", "http", "command"])
+def via(request: pytest.FixtureRequest) -> Iterator[str]:
+    """What follows `--via`; each leads to the same place."""
+    if request.param == "command":
+        yield RELAY
+        return
+    with (Socks if request.param == "socks5" else HttpConnect)() as proxy:
+        yield f"{request.param}://{proxy.address}"
+
+
+def children(part: str) -> list[psutil.Process]:
+    """Those of this process with these words in their command."""
+    found = []
+    for child in psutil.Process().children(recursive=True):
+        try:
+            if part in " ".join(child.cmdline()) and child.status() != psutil.STATUS_ZOMBIE:
+                found.append(child)
+        except psutil.NoSuchProcess:
+            continue
+    return found
+
+
+def wait_until(holds: Callable[[], object]) -> None:
+    until = time.monotonic() + PROCESS_PATIENCE_S
+    while not holds():
+        assert time.monotonic() < until
+        time.sleep(0.02)
+
+
+async def refusal(via: str, address: Address, timeout_s: float = 20) -> ConnectError:
+    with pytest.raises(ConnectError) as caught:
+        await ConnectionOpener(Security(via=parse_via(via))).open(address, timeout_s=timeout_s)
+    return caught.value
+
+
+async def test_a_name_that_only_the_far_end_knows(via: str) -> None:
+    stub = Stub(answers={METADATA: b"\0answer" * 100_000})
+    async with running(stub):
+        broker = Address("kafka-1.invalid", stub.address.port)
+        connection = await ConnectionOpener(Security(via=parse_via(via))).open(broker, timeout_s=20)
+        assert await connection.exchange(REQUEST) == (b"\0answer" * 100_000)[1:]
+        stub.cut()
+        with pytest.raises(ConnectionLostError):
+            await connection.exchange(REQUEST)
+        connection.abort()
+
+
+async def test_tls_checks_the_name_of_the_broker(via: str) -> None:
+    stub = Stub(tls=server(), answers={METADATA: b"\0answer"})
+    security = Security(via=parse_via(via))
+    tls = parse_security(f"security.protocol=SSL\n{TRUST}", "client.properties")
+    connector = ConnectionOpener(Security(tls.protocol, tls=tls.tls, via=security.via))
+    async with running(stub):
+        connection = await connector.open(Address("localhost", stub.address.port), timeout_s=20)
+        assert await connection.exchange(REQUEST) == b"answer"
+        connection.abort()
+        with pytest.raises(ConnectError, match="certificate was rejected: hostname mismatch") as caught:
+            await connector.open(Address("kafka-1.invalid", stub.address.port), timeout_s=20)
+        assert caught.value.step is ConnectStep.TLS
+
+
+async def test_who_cannot_reach_whom(via: str) -> None:
+    port = int(closed_port().rpartition(":")[2])
+    failure = await refusal(via, Address("kafka-1.invalid", port))
+    assert failure.step is ConnectStep.CONNECT
+    if via == RELAY:
+        assert "exited with status 1: relay: kafka-1.invalid: Connection refused" in failure.reason
+    else:
+        where = via.partition("://")[2]
+        assert failure.reason.startswith(f"the proxy {where} cannot reach kafka-1.invalid:{port}: ")
+
+
+@pytest.mark.parametrize(
+    "host", ["-oProxyCommand=id", "a b", "a;id", "$(id)", "a\r\nX: y", "fe80::1%a b", "", "a" * 300]
+)
+async def test_a_broker_cannot_say_what_is_run(host: str, via: str, tmp_path: Path) -> None:
+    told = tmp_path / "told"
+    command = f"touch {told} {{host}} {{port}}"
+    for way in (command, via):
+        assert "is not a valid host name" in (await refusal(way, Address(host, 9092))).reason
+    assert not told.exists()
+
+
+@pytest.mark.parametrize("proxy", [Socks, HttpConnect])
+async def test_a_proxy_that_wants_a_login(proxy: type[Socks | HttpConnect]) -> None:
+    scheme = "socks5" if proxy is Socks else "http"
+    stub = Stub()
+    async with running(stub):
+        with proxy(wants_login=True) as there:
+            broker = Address("b.invalid", stub.address.port)
+            route = parse_via(f"{scheme}://{LOGIN}{there.address}")
+            (await ConnectionOpener(Security(via=route)).open(broker, timeout_s=20)).abort()
+            assert there.asked == [("b.invalid", stub.address.port)]
+            assert "hunter" not in f"{route!r} {route.label} {route.written} {Security(via=route)!r}"
+            wrong = await refusal(f"{scheme}://ann:hunter3@{there.address}", broker)
+            assert "rejected the username and password" in wrong.reason
+            assert "hunter3" not in str(wrong)
+            assert (
+                "requires a username and password"
+                in (await refusal(f"{scheme}://{there.address}", broker)).reason
+            )
+
+
+@pytest.mark.parametrize("scheme", ["socks5", "http"])
+async def test_what_is_no_proxy(scheme: str) -> None:
+    broker = Address("b.invalid", 9092)
+    assert ": connection refused" in (await refusal(f"{scheme}://{closed_port()}", broker)).reason
+    with black_hole() as silent:
+        assert "did not respond" in (await refusal(f"{scheme}://{silent.address}", broker, 0.5)).reason
+    with web_server() as web:
+        reason = (await refusal(f"{scheme}://{web.address}", broker)).reason
+        assert "is not a SOCKS5 proxy" in reason or "HTTP 400 Bad Request" in reason
+
+
+@pytest.mark.parametrize(
+    ("text", "reason"),
+    [
+        ("ssh", "expected ssh:HOST, socks5"),
+        ("nc host port", "that contains {host} and {port}"),
+        ("{host} {port}", "that contains {host} and {port}"),
+        ("nc '{host} {port}", "no closing quotation in the command"),
+        ("ftp://h:1", "ftp:// is not supported"),
+        ("socks5://", "expected socks5://HOST:PORT"),
+        ("socks5://ann:hunter2@h:99999", "expected socks5://HOST:PORT"),
+        ("http://h:1/path", "expected http://HOST:PORT"),
+    ],
+)
+def test_what_cannot_be_a_way(text: str, reason: str) -> None:
+    with pytest.raises(ConfigError) as caught:
+        parse_via(text)
+    assert reason in str(caught.value)
+    assert "hunter2" not in str(caught.value)
+
+
+async def test_a_program_ends_with_its_connection(tmp_path: Path) -> None:
+    """Also one that takes no notice, and with all that it started."""
+    stays = tmp_path / "stays.py"
+    stays.write_text(
+        "import signal, subprocess, sys, time\n"
+        "signal.signal(signal.SIGTERM, signal.SIG_IGN)\n"
+        "subprocess.Popen(['sleep', '1000.25'])\n"
+        "time.sleep(1000)\n"
+    )
+    route = parse_via(f"{sys.executable} {stays} {{host}} {{port}}")
+    sock = await asyncio.to_thread(route.open, Address("a", 1), 5)
+    await asyncio.to_thread(wait_until, lambda: children("sleep 1000.25"))
+    sock.close()
+    await asyncio.to_thread(wait_until, lambda: not children("stays.py") and not children("sleep 1000.25"))
+
+
+def test_nothing_outlives_a_killed_ktui(tmp_path: Path) -> None:
+    script = textwrap.dedent("""
+        import sys, time
+        from ktui.adapters.common.addresses import Address
+        from ktui.adapters.tunnels.watchdog import ProcessWatchdog
+        from ktui.adapters.tunnels.parse import parse_via
+        route = parse_via("sh -c 'trap : HUP; sleep 1000.75 & echo $!; wait' {host} {port}")
+        sockets = [route.open(Address("a", 1), 5) for _ in range(2)]
+        print(*(sock.recv(20).decode().strip() for sock in sockets), ProcessWatchdog.here().folder, flush=True)
+        time.sleep(1000)
+    """)
+    with subprocess.Popen([sys.executable, "-c", script], stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdout is not None
+        *pids, folder = process.stdout.readline().split()
+        assert all(psutil.pid_exists(int(pid)) for pid in pids)
+        assert Path(folder).is_dir()
+        assert Path(folder).stat().st_mode & 0o77 == 0
+        os.kill(process.pid, signal.SIGKILL)
+    wait_until(lambda: not any(map(psutil.pid_exists, map(int, pids))) and not Path(folder).exists())
+
+
+class Counters(BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(STRIMZI.encode())
+
+    def log_message(self, format: str, *arguments: object) -> None:
+        """Nothing is printed."""
+
+
+async def test_http_goes_the_same_way(via: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """And not by the proxies of the environment."""
+    monkeypatch.setenv("http_proxy", f"http://{closed_port()}")
+    web = ThreadingHTTPServer(("127.0.0.1", 0), Counters)
+    threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
+    try:
+        url = f"http://b1.invalid:{web.server_address[1]}/metrics"
+        assert (await MetricsEndpoint(url, parse_via(via)).fetch()).handler_idle == 0.97
+    finally:
+        web.shutdown()
+        web.server_close()
+
+
+async def test_https_checks_the_name_of_the_server(via: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    web = ThreadingHTTPServer(("127.0.0.1", 0), Counters)
+    web.socket = server().wrap_socket(web.socket, server_side=True)
+    threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
+    monkeypatch.setenv("SSL_CERT_FILE", TRUST.rpartition("=")[2].strip())
+
+    def get(host: str) -> int:
+        with create_opener(parse_via(via)).open(
+            f"https://{host}:{web.server_address[1]}/", timeout=20
+        ) as answer:
+            return int(answer.status)
+
+    try:
+        assert await asyncio.to_thread(get, "localhost") == 200
+        with pytest.raises(URLError, match="Hostname mismatch"):
+            await asyncio.to_thread(get, "b1.invalid")
+    finally:
+        web.shutdown()
+        web.server_close()
+
+
+async def test_places_of_brokers() -> None:
+    """For tunnels that exist already: by name, or by name and port, which counts more."""
+    one, other = Stub(answers={METADATA: b"\0one"}), Stub(answers={METADATA: b"\0other"})
+    async with running(one, other):
+        places = {
+            "k.invalid": ("127.0.0.1", one.address.port),
+            "k.invalid:2": ("127.0.0.1", other.address.port),
+        }
+        connector = ConnectionOpener(Security(places=places))
+        for port, answer in ((1, b"one"), (2, b"other")):
+            connection = await connector.open(Address("k.invalid", port), timeout_s=20)
+            assert await connection.exchange(REQUEST) == answer
+            connection.abort()
+
+
+def test_a_program_that_is_not_there() -> None:
+    with pytest.raises(TunnelError, match="nothing-here cannot be started: No such file"):
+        parse_via("nothing-here {host} {port}").open(Address("a", 1), 1)

@@ -1,0 +1,254 @@
+"""Through a real sshd, which knows names that this machine does not."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
+    AllAddressesFailedError,
+    ConfigError,
+    ConnectError,
+    ConnectionLostError,
+    ConnectStep,
+)
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.adapters.tunnels.web import create_opener
+from tests.adapters.client.connections.stub import METADATA, Stub, running
+from tests.adapters.tunnels.test_routes import REQUEST, children
+from tests.support.network import sshd
+from tests.support.network.sshd import NAMES, Sshd
+from tests.support.network.strangers import closed_port
+from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.terminal import Terminal
+
+
+@pytest.fixture
+def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Sshd]:
+    if (reason := sshd.why_not()) is not None:
+        pytest.skip(reason)
+    with Sshd(tmp_path) as running:
+        monkeypatch.setenv("PATH", running.path)
+        yield running
+
+
+def connector(server: Sshd) -> ConnectionOpener:
+    return ConnectionOpener(Security(via=parse_via(server.via)))
+
+
+async def refusal(connector: ConnectionOpener, address: Address) -> str:
+    with pytest.raises(ConnectError) as caught:
+        await connector.open(address, timeout_s=20)
+    assert caught.value.step is ConnectStep.CONNECT
+    return caught.value.reason
+
+
+async def reconnected(connector: ConnectionOpener, address: Address) -> Connection:
+    until = time.monotonic() + PROCESS_PATIENCE_S
+    while True:
+        try:
+            return await connector.open(address, timeout_s=20)
+        except ConnectError:
+            assert time.monotonic() < until
+            await asyncio.sleep(0.1)
+
+
+async def test_all_connections_share_one_login(server: Sshd, tmp_path: Path) -> None:
+    """Whatever the user's configuration says of masters; names are those of the far end."""
+    stub, there = Stub(answers={METADATA: b"\0answer" * 100_000}), connector(server)
+    async with running(stub):
+        broker = Address(NAMES[0], stub.address.port)
+        opened = await asyncio.gather(*(there.open(broker, timeout_s=20) for _ in range(5)))
+        assert await opened[4].exchange(REQUEST) == (b"\0answer" * 100_000)[1:]
+        assert (tmp_path / "log").read_text().count("Accepted publickey") == 1
+        assert len(children(f"{tmp_path}/ssh_config")) == 1
+        for connection in opened:
+            connection.abort()
+    assert "m-" not in str(await asyncio.to_thread(os.listdir, tmp_path))
+
+
+async def test_two_clusters_with_a_host_of_their_own_each(server: Sshd, tmp_path: Path) -> None:
+    stub = Stub(answers={METADATA: b"\0answer"})
+    async with running(stub):
+        for via in (server.via, server.via.replace("ssh:", "ssh://")):
+            there = ConnectionOpener(Security(via=parse_via(via)))
+            connection = await there.open(Address(NAMES[0], stub.address.port), timeout_s=20)
+            assert await connection.exchange(REQUEST) == b"answer"
+            connection.abort()
+    assert len(children(f"{tmp_path}/ssh_config")) == 2
+
+
+async def test_a_broker_that_closes_is_noticed_at_once(server: Sshd) -> None:
+    """Also while an answer is awaited."""
+    is_asked = asyncio.Event()
+    stub, there = Stub(answers={METADATA: lambda asked: is_asked.set()}), connector(server)
+    async with running(stub):
+        connection = await there.open(Address(NAMES[0], stub.address.port), timeout_s=20)
+        waiting = asyncio.create_task(connection.exchange(REQUEST))
+        await is_asked.wait()
+        stub.cut()
+        with pytest.raises(ConnectionLostError, match="closed before the response"):
+            await waiting
+
+
+@pytest.mark.thorough_cases("2")
+@pytest.mark.parametrize("linger_s", ["", "2"])
+async def test_a_server_that_is_away_for_a_while(
+    server: Sshd, linger_s: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """What rode on the ssh connection ends before the process of ssh does, by much on a busy machine."""
+    monkeypatch.setenv("LINGER_S", linger_s)
+    stub, there = Stub(answers={METADATA: b"\0answer"}), connector(server)
+    async with running(stub):
+        broker = Address(NAMES[0], stub.address.port)
+        connection = await there.open(broker, timeout_s=20)
+        server.end()
+        for _ in range(2):
+            with pytest.raises(ConnectionLostError, match=r"the SSH connection to 127\.0\.0\.1 was lost"):
+                await connection.exchange(REQUEST)
+        assert (
+            await refusal(there, broker) == "cannot open an SSH connection to 127.0.0.1: Connection refused"
+        )
+        server.start()
+        connection = await reconnected(there, broker)
+        assert await connection.exchange(REQUEST) == b"answer"
+        connection.abort()
+
+
+async def test_a_hop_that_is_dead_is_told_once(server: Sshd) -> None:
+    """And not for each broker behind it, also while nobody tries again."""
+    server.end()
+    pool = BrokerPool([Address(name, 9092) for name in NAMES], Security(via=parse_via(server.via)))
+    for _ in range(3):
+        with pytest.raises(AllAddressesFailedError) as caught:
+            await pool.bootstrap_link(Lane.READ, timeout_s=20).versions()
+        told = "cannot connect to any address: cannot open an SSH connection to 127.0.0.1: Connection refused"
+        assert str(caught.value) == told
+    await pool.close()
+
+
+async def test_what_the_far_end_cannot_reach(server: Sshd) -> None:
+    there = connector(server)
+    reason = await refusal(there, Address("nowhere.invalid", 9092))
+    assert reason.startswith("127.0.0.1 cannot reach nowhere.invalid:9092: ")
+    assert "not known" in reason
+    assert (await refusal(there, Address(NAMES[0], 1))).endswith("Connection refused")
+    told = rf"127\.0\.0\.1 cannot reach {NAMES[0]}:1: Connection refused"
+    with pytest.raises(TunnelError, match=told):  # a schema registry, for example
+        await asyncio.to_thread(create_opener(parse_via(server.via)).open, f"http://{NAMES[0]}:1/", None, 20)
+
+
+async def test_the_terminal_is_asked_for_a_password_before_the_first_screen(server: Sshd) -> None:
+    server.lock_key("open sesame")
+    await answered_at_the_terminal(server, "Enter passphrase for key", "open sesame")
+
+
+async def test_the_terminal_is_asked_whether_a_new_host_is_known(server: Sshd, tmp_path: Path) -> None:
+    (tmp_path / "known_hosts").write_text("")
+    await answered_at_the_terminal(server, "Are you sure you want to continue connecting", "yes")
+
+
+async def answered_at_the_terminal(server: Sshd, question: str, answer: str) -> None:
+    """It is asked once, and leads to the ssh server itself then."""
+    script = f"""
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.tunnels.parse import parse_via
+route = parse_via({server.via!r})
+route.log_in()
+route.log_in()
+with route.open(Address("{server.address.partition(":")[0]}", {server.address.rpartition(":")[2]}), 20) as sock:
+    print(sock.recv(7).decode())
+"""
+    with Terminal([sys.executable, "-c", script], env={"SSH_AUTH_SOCK": None}) as terminal:
+        await asyncio.to_thread(terminal.wait_for, question)
+        terminal.press(answer, "enter")
+        await asyncio.to_thread(terminal.wait_for, "SSH-2.0")
+
+
+@pytest.mark.thorough
+async def test_a_program_is_asked_for_a_password_where_there_is_no_terminal(
+    server: Sshd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    server.lock_key("open sesame")
+    monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
+    stub, there = Stub(), connector(server)
+    async with running(stub):
+        broker = Address(NAMES[0], stub.address.port)
+        assert "Permission denied" in await refusal(there, broker)
+        monkeypatch.setenv("SSH_ASKPASS", server.answering("open sesame"))
+        there.wish()
+        (await reconnected(there, broker)).abort()
+
+
+@pytest.mark.thorough
+async def test_a_login_that_takes_longer_than_a_question_may(
+    server: Sshd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("SLOW_S", "1")
+    stub, there = Stub(), connector(server)
+    async with running(stub):
+        broker = Address(NAMES[0], stub.address.port)
+        with pytest.raises(ConnectError) as caught:
+            await there.open(broker, timeout_s=0.5)
+        assert str(caught.value) == f"no response through {server.via} within 0.5 s"
+        (await there.open(broker, timeout_s=20)).abort()
+
+
+async def test_a_dead_jump_host(server: Sshd, tmp_path: Path) -> None:
+    dead = closed_port()
+    with (tmp_path / "ssh_config").open("a") as config:
+        config.write(f"Host beyond\nHostName 127.0.0.1\nProxyJump {dead}\n")
+    there = ConnectionOpener(Security(via=parse_via("ssh:beyond")))
+    told = (
+        f"cannot open an SSH connection to beyond: connect to host 127.0.0.1 port {dead.partition(':')[2]}: "
+        "Connection refused"
+    )
+    assert await refusal(there, Address(NAMES[0], 9092)) == told
+
+
+async def test_who_is_not_let_in(server: Sshd, tmp_path: Path) -> None:
+    (tmp_path / "user.pub").write_text("")
+    assert "Permission denied (publickey" in await refusal(connector(server), Address(NAMES[0], 9092))
+
+
+async def test_a_host_that_nobody_knows(server: Sshd, tmp_path: Path) -> None:
+    (tmp_path / "known_hosts").write_text("")
+    assert "Host key verification failed" in await refusal(connector(server), Address(NAMES[0], 9092))
+
+
+async def test_without_ssh(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setenv("PATH", os.fspath(tmp_path))
+    there = ConnectionOpener(Security(via=parse_via("ssh:nobody")))
+    assert "ssh cannot be started: No such file" in await refusal(there, Address("a", 1))
+
+
+@pytest.mark.parametrize(
+    "text", ["ssh:", "ssh:-oProxyCommand=id", "ssh:-l@h", "ssh:a b", "ssh:h:port", "ssh:h/x"]
+)
+def test_what_is_no_host_for_ssh(text: str) -> None:
+    with pytest.raises(ConfigError, match="expected ssh:HOST, ssh:USER@HOST"):
+        parse_via(text)
+
+
+def test_how_a_host_may_be_written() -> None:
+    for text in (
+        "ssh:bastion",
+        "ssh:ops@bastion.example.org:2222",
+        "ssh:a@b@h",
+        "ssh:ops@[::1]:22",
+        "ssh://h:1",
+    ):
+        assert parse_via(text).label == text
+    assert parse_via("ssh:same") is parse_via("ssh:same")

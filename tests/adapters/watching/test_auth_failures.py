@@ -1,0 +1,147 @@
+"""A login that was refused is not begun anew by the next process. Brokers are stubs that count."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import time
+import urllib.error
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from math import inf
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.tunnels import login_gate
+from ktui.adapters.tunnels.json_client import JsonHttpClient
+from ktui.adapters.watching import supervisor
+from ktui.adapters.watching.auth_failures import (
+    AuthFailureStore,
+    ConnectAuthTracker,
+    failed_before_authentication,
+)
+from ktui.adapters.watching.day import HealthState, read_health_history
+from ktui.adapters.watching.state_store import WatchStateStore
+from ktui.adapters.watching.watcher import ClusterWatcher, WatchConfig
+from tests.adapters.client.connections.stub import running
+from tests.adapters.client.connections.test_connection_sasl import PLAIN
+from tests.adapters.client.connections.test_refused_logins import Cluster
+from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.watch_process import Webhook
+
+WRONG = Secret("alice s3cret")
+
+
+@pytest.fixture
+def memory(tmp_path: Path) -> WatchStateStore:
+    made = WatchStateStore("prod", tmp_path)
+    os.close(made.claim())
+    return made
+
+
+def test_three_tries_in_all_however_many_processes_make_them(memory: WatchStateStore) -> None:
+    waits = []
+    for now in (0, 100, 1_000):
+        AuthFailureStore(memory).record_failure(WRONG, "no", 30, now)
+        refusals = AuthFailureStore(memory).failures_for(WRONG)
+        waits.append(refusals and refusals.wait_s(now))
+    assert waits == [30, 600, inf]
+    assert AuthFailureStore(memory).failures_for(Secret("alice other")) is None
+    assert "s3cret" not in (memory.folder / "login.json").read_text()
+    AuthFailureStore(memory).record_success()
+    assert AuthFailureStore(memory).failures_for(WRONG) is None
+
+
+def test_a_try_counts_although_the_watcher_is_killed_before_the_answer(memory: WatchStateStore) -> None:
+    AuthFailureStore(memory).record_failure(WRONG, "no", 30, 0)
+    for is_answered in (False, True):
+        login = AuthFailureStore(memory)
+        login.record_attempt(WRONG, 100)
+        if is_answered:
+            login.record_failure(WRONG, "no", 30, 100)
+        refusals = AuthFailureStore(memory).failures_for(WRONG)
+        assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if is_answered else (2, 600))
+
+
+def test_a_try_that_reaches_no_broker_does_not_count(memory: WatchStateStore) -> None:
+    login = AuthFailureStore(memory)
+    login.record_failure(WRONG, "no", 30, 0)
+    login.record_attempt(WRONG, 100)
+    login.undo_attempt()
+    refusals = AuthFailureStore(memory).failures_for(WRONG)
+    assert (refusals.count, refusals.wait_s(100)) == (1, 0)
+
+
+@pytest.mark.parametrize("step", [ConnectStep.TLS, ConnectStep.PROTOCOL, ConnectStep.SASL])
+def test_a_try_counts_if_any_broker_may_have_seen_it(step: ConnectStep) -> None:
+    failures = [ConnectError("a:1", ConnectStep.CONNECT, "refused"), ConnectError("b:1", step, "no answer")]
+    assert failed_before_authentication(AllAddressesFailedError(failures)) is (step is ConnectStep.TLS)
+
+
+def test_a_worker_is_not_sent_the_refused_login_again(
+    memory: WatchStateStore, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("no_proxy", "*")
+    with Webhook() as worker:
+        address = parse_web_address(f"http://me:wrong@{worker.place}", "-")
+        assert address.login is not None
+        for worker.status in (401, 200):
+            monkeypatch.setattr(login_gate, "_gates", {})
+            kept = ConnectAuthTracker(memory, address, address.login, 0.0)
+            with pytest.raises(urllib.error.HTTPError, match="401") as raised:
+                JsonHttpClient(address, PROCESS_PATIENCE_S, None, None).request("/", b"{}")
+            raised.value.close()
+            kept.sync(0.0)
+        assert worker.posted == []
+
+
+async def until(fact: Callable[[], object]) -> None:
+    async with asyncio.timeout(PROCESS_PATIENCE_S):
+        while not fact():  # noqa: ASYNC110 - nobody tells
+            await asyncio.sleep(0.01)
+
+
+@asynccontextmanager
+async def watching(target: ConnectionConfig, told: list[Alert]) -> AsyncIterator[ClusterWatcher]:
+    """Without its own beat."""
+    watcher = ClusterWatcher(
+        WatchConfig("prod", lambda: target, (), lambda _: {}, lambda _: None, told.append)
+    )
+    looking = asyncio.create_task(watcher.sight.run())
+    try:
+        yield watcher
+    finally:
+        looking.cancel()
+        await asyncio.wait([looking])
+        os.close(watcher.lock)
+
+
+async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blind(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)
+    monkeypatch.setattr("ktui.adapters.watching.auth_failures.LOGIN_BACKOFFS_S", (3_600.0, 3_600.0))
+    cluster, file, told = Cluster("right", brokers=3), tmp_path / "client.properties", list[Alert]()
+    await asyncio.to_thread(file.write_text, PLAIN)
+    async with running(*cluster.nodes):
+        target = ConnectionConfig(tuple(node.address for node in cluster.nodes), command_config=str(file))
+        for start in range(4):
+            async with watching(target, told) as watcher:
+                await until(lambda: watcher.sight.is_waiting and watcher.sight.access_error)
+                for seconds in (0, 10):
+                    watcher.tick(time.time() + 20 * start + seconds)
+        assert len(cluster.refused) == 1
+        assert [(alert.key, alert.severity) for alert in told] == [("watcher-blind", "red")]
+        assert "ktui will retry authentication later" in told[0].annotations["description"]
+        assert [one.state for one in read_health_history("prod").stretches] == [HealthState.BLIND]
+        async with watching(target, told) as watcher:
+            watcher.sight.retry_now()
+            await until(lambda: len(cluster.refused) == 2 and watcher.sight.is_waiting)
+            await asyncio.to_thread(file.write_text, PLAIN.replace("s3cret", "another"))
+            await until(lambda: len(cluster.refused) == 3)

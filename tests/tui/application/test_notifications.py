@@ -1,0 +1,42 @@
+"""What was done goes away by itself; a refusal looks like one and stays until it was read."""
+
+from __future__ import annotations
+
+from ktui.tui.application.notifications import MIN_DISPLAY_S, PERSISTENT_TIMEOUT_S, REFUSED
+from tests.tui.builders import small
+from tests.tui.harness import console
+
+
+async def test_a_refusal_stays_until_it_was_read() -> None:
+    async with console(small()) as ui:
+        await ui.press("colon")
+        await ui.type("nonsense")
+        await ui.press("enter")
+        (refusal,) = ui.app._notifications
+        assert (refusal.title, refusal.severity, refusal.timeout) == (REFUSED, "error", PERSISTENT_TIMEOUT_S)
+        await ui.press("3")
+        assert refusal in ui.app._notifications, "a key that was on its way is not a sign that it was read"
+        refusal.raised_at -= MIN_DISPLAY_S
+        await ui.press("2")
+        assert refusal not in ui.app._notifications
+
+
+async def test_the_newest_refusal_takes_the_place_of_the_one_before() -> None:
+    async with console(small()) as ui:
+        for sentence in ("The first.", "The second.", "The second."):
+            ui.app.refuse(sentence)
+            await ui.settle()
+        assert [standing.message for standing in ui.app._notifications] == ["The second."]
+
+
+async def test_a_change_that_failed_meanwhile_outlasts_keys_and_refusals() -> None:
+    async with console(small()) as ui:
+        ui.app.notify("It was not deleted.", severity="error", timeout=60)
+        ui.app.say("Copied.")
+        await ui.settle()
+        for standing in ui.app._notifications:
+            standing.raised_at -= MIN_DISPLAY_S
+        await ui.press("3")
+        ui.app.refuse("No.")
+        await ui.settle()
+        assert [standing.message for standing in ui.app._notifications] == ["It was not deleted.", "No."]

@@ -1,0 +1,89 @@
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.application import startup_preview
+from ktui.tui.application.startup_preview import StartupPreview
+from ktui.tui.text.header import HeaderContext, age_line
+from ktui.tui.tty.charset import Charset
+from tests.support.programs.emulator import Emulator
+from tests.tui.builders import NOW, small, without_broker_2
+from tests.tui.harness import console
+
+SIZES = [(80, 24), (120, 40), (160, 45)]
+
+
+@pytest.fixture
+def drawn(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    texts: list[str] = []
+    monkeypatch.setattr(startup_preview, "draw", texts.append)
+    return texts
+
+
+def take(
+    snapshot: ClusterSnapshot, size: tuple[int, int], *, has_topics: bool = True, has_colours: bool = True
+) -> None:
+    around = HeaderContext("local", age=age_line(0.0, 1.0))
+    StartupPreview(around, size, has_topics=has_topics, has_colours=has_colours).take(
+        ClusterState(snapshot, problems=ProblemDetector().check(snapshot, now=NOW))
+    )
+
+
+def shown(text: str, size: tuple[int, int]) -> list[str]:
+    emulator = Emulator(*size)
+    emulator.feed(text.encode())
+    return [line.rstrip() for line in emulator.lines]
+
+
+@pytest.mark.thorough_except("healthy-size0", "*missing-size2")
+@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize(
+    "snapshot", [small(), without_broker_2(small())], ids=["healthy", "a broker missing"]
+)
+async def test_it_stands_where_the_console_draws_the_same(
+    drawn: list[str], snapshot: ClusterSnapshot, size: tuple[int, int]
+) -> None:
+    take(snapshot, size)
+    early = shown(drawn[0], size)
+    async with console(snapshot, size=size, first_screen="topics") as ui:
+        later = ui.lines
+    assert early[0] == later[0]
+    assert later[2].startswith(early[2])
+    assert early[3] == later[3]
+    assert sum(not topic.is_internal for topic in snapshot.topics) == 4
+    assert early[4:8] == later[4:8]
+
+
+def test_other_screens_begin_with_the_header_only(drawn: list[str]) -> None:
+    take(small(), (80, 24), has_topics=False)
+    lines = shown(drawn[0], (80, 24))
+    assert "OK" in lines[0]
+    assert not any(lines[1:])
+
+
+def test_it_waits_for_brokers_and_is_drawn_once(drawn: list[str]) -> None:
+    picture = StartupPreview(HeaderContext("local"), (80, 24), has_topics=True, has_colours=True)
+    picture.take(ClusterState())
+    picture.take(ClusterState(replace(small(), brokers_loaded=False)))
+    assert drawn == []
+    picture.take(ClusterState(small()))
+    picture.take(ClusterState(without_broker_2(small())))
+    assert len(drawn) == 1
+
+
+def test_no_colours_where_none_are_wanted(drawn: list[str]) -> None:
+    take(without_broker_2(small()), (80, 24), has_colours=False)
+    assert "\x1b[1;3" not in drawn[0]
+
+
+def test_none_where_not_all_signs_can_be_shown() -> None:
+    made = startup_preview.create_startup_preview(
+        ConnectionConfig(), "local", Charset.ASCII, is_locked=False, has_topics=True
+    )
+    assert made is None

@@ -1,0 +1,307 @@
+"""`ktui broker may-stop`: what it prints, and its exit codes."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field, replace
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import (
+    HIDDEN_TOPICS,
+    NO_TOPICS_RETURNED,
+    BrokerState,
+    ClusterSnapshot,
+    ReadFailure,
+)
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthenticationError,
+    AuthorizationError,
+    ConfigError,
+    ConnectError,
+    ConnectStep,
+    NoResponseError,
+)
+from ktui.adapters.restarts import stop_check
+from ktui.tui.cli.brokers import safe_to_stop as command
+from tests.adapters.client.requests.metadata.answers import P, T
+from tests.adapters.restarts.living_brokers import LivingBrokers
+from tests.tui.builders import NOW, broker, kraft, partition, topic
+
+AUDIT = T("audit", (P(0, 3, replicas=(3,), isr=(3,)),), id=None)
+WELL = (T("orders", (P(0), P(1)), id=None), AUDIT)
+SHORT = (T("orders", (P(0, isr=(1, 2)), P(1, isr=(1, 2))), id=None), AUDIT)
+
+
+@dataclass
+class Cluster:
+    brokers: LivingBrokers
+    known: ClusterSnapshot
+    looks: list[Any] = field(default_factory=list)
+    """What the brokers say from one look to the next."""
+    failures: list[AdapterError] = field(default_factory=list)
+    """Of the first attempts to connect."""
+
+    async def snapshot(self) -> ClusterSnapshot:
+        return self.known
+
+    def newest(self) -> ClusterSnapshot:
+        if self.looks:
+            self.brokers.topics = dict.fromkeys((1, 2, 3), self.looks.pop(0))
+        return replace(self.known, is_partial=False)  # only `snapshot` has a deadline
+
+
+@pytest.fixture
+def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
+    orders = topic("orders", 2, id=None)
+    audit = topic("audit", [partition(0, (3,))], id=None)
+    made = Cluster(LivingBrokers(dict.fromkeys((1, 2, 3), WELL)), kraft([orders, audit]))
+
+    @asynccontextmanager
+    async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[SimpleNamespace]:
+        if made.failures:
+            raise made.failures.pop(0)
+        yield SimpleNamespace(
+            target=target, zookeeper=None, pool=made.brokers.pool, snapshot=made.snapshot, newest=made.newest
+        )
+
+    monkeypatch.setattr(command, "open_cluster", open_cluster)
+    monkeypatch.setattr(stop_check, "RECHECK_DELAY_S", 0)
+    monkeypatch.setattr(command, "RETRY_INTERVAL_S", 0)
+    return made
+
+
+async def may_stop(*ids: int, **options: Any) -> int:
+    given = {"rack": None, "margin": 0, "wait_s": None, "as_json": False, **options}
+    return await command.check_safe_to_stop(ConnectionConfig(), ids, **given)
+
+
+async def test_each_node_by_itself(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+    assert await may_stop() == 0
+    assert capsys.readouterr().out.splitlines() == [
+        "broker 1: yes",
+        "broker 2: yes",
+        "broker 3: yes",
+        "  audit-0 would be offline during the restart: it has no other replica",
+        "controller 101: yes, but stop it after the other controllers because it is the active controller",
+        "controller 102: yes",
+        "controller 103: yes",
+    ]
+
+
+async def test_a_no_names_the_partitions_and_whom_to_wait_for(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.brokers.topics = dict.fromkeys((1, 2, 3), SHORT)
+    assert await may_stop(1) == 1
+    assert capsys.readouterr().out.splitlines() == [
+        "broker 1: no",
+        (
+            "  2 partitions of orders would be under min ISR (no acks=all writes, "
+            ""
+            "no new records for consumers) until broker 3 is back in sync"
+        ),
+        "    orders-0, orders-1",
+    ]
+    assert await may_stop(3) == 0
+
+
+async def test_several_together_and_a_rack(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+    assert await may_stop(1, 2) == 1
+    assert capsys.readouterr().out.splitlines() == [
+        "brokers 1 and 2 together: no",
+        (
+            "  2 partitions of orders would be under min ISR (no acks=all writes, "
+            ""
+            "no new records for consumers): do not stop these nodes at the same time"
+        ),
+        "    orders-0, orders-1",
+    ]
+    assert await may_stop(rack="b") == 0
+    assert capsys.readouterr().out == "broker 2: yes\n"
+
+
+async def test_the_document(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+    cluster.brokers.topics = dict.fromkeys((1, 2, 3), SHORT)
+    assert await may_stop(1, as_json=True) == 1
+    assert json.loads(capsys.readouterr().out) == {
+        "may_stop": False,
+        "answer": "no",
+        "nodes": [
+            {
+                "id": 1,
+                "role": "broker",
+                "may_stop": False,
+                "answer": "no",
+                "preconditions": {
+                    "metadata": "verified",
+                    "controller": "verified",
+                    "brokers": "verified",
+                    "topics": "verified",
+                    "replica-lists": "verified",
+                    "reassignments": "verified",
+                    "partitions": "violated",
+                },
+                "unverified": [],
+                "blocks": [
+                    {
+                        "kind": "refuses-writes",
+                        "total": 2,
+                        "partitions": ["orders-0", "orders-1"],
+                        "waits_for": [3],
+                        "ready_in_s": None,
+                        "not_known": None,
+                        "detail": None,
+                    }
+                ],
+                "warnings": [],
+                "leaders": 2,
+                "is_away": False,
+                "is_active_controller": False,
+            }
+        ],
+    }
+
+
+async def test_a_wait_ends_with_the_first_yes(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+    cluster.looks = [SHORT] * 6 + [WELL] * 6
+    assert await may_stop(1, wait_s=60) == 0
+    told = capsys.readouterr()
+    assert told.out == "broker 1: yes\n"
+    assert told.err == (
+        "ktui: note: waiting: broker 1: 2 partitions of orders would be under min ISR "
+        "(no acks=all writes, no new records for consumers)"
+        " until broker 3 is back in sync\n"
+    )
+
+
+async def test_a_wait_ends_with_a_no_when_its_time_is_over(cluster: Cluster) -> None:
+    cluster.brokers.topics = dict.fromkeys((1, 2, 3), SHORT)
+    assert await may_stop(1, wait_s=0) == 1
+
+
+@pytest.mark.parametrize(
+    ("asked", "sentence"),
+    [
+        ({"ids": (9,)}, "broker or controller 9 does not exist. Known node IDs: 1, 2, 3, 101, 102, 103"),
+        ({"rack": "z"}, "no broker is in rack z. Known racks: a, b, c"),
+    ],
+)
+async def test_nodes_that_do_not_exist(cluster: Cluster, asked: dict[str, Any], sentence: str) -> None:
+    with pytest.raises(ConfigError, match=sentence):
+        await may_stop(*asked.pop("ids", ()), **asked)
+
+
+async def test_who_could_not_look_says_neither_yes_nor_no(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    late = ReadFailure("settings", "topics", "timed out after 10 s", NOW)
+    cluster.known = replace(cluster.known, is_partial=True, faults=(late,))
+    assert await may_stop(1) == 2
+    assert capsys.readouterr() == (
+        "broker 1: unknown\n"
+        "  the cluster metadata is incomplete\n"
+        "  not verified: complete metadata, partition availability\n",
+        "ktui: could not read settings (topics): timed out after 10 s\n",
+    )
+
+    async def refused() -> ClusterSnapshot:
+        raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
+
+    monkeypatch.setattr(cluster, "snapshot", refused)
+    assert await may_stop() == 2
+
+
+async def test_a_yes_from_incomplete_metadata_is_checked_again(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The list of reassignments arrives only after the first two checks."""
+    cluster.brokers.topics = dict.fromkeys((1, 2, 3), SHORT)
+    early = [replace(cluster.known, is_partial=True)]
+
+    async def snapshot() -> ClusterSnapshot:
+        if early:
+            return early.pop()
+        cluster.known = kraft([topic("orders", 2, id=None, moving=(0,))])
+        return cluster.known
+
+    monkeypatch.setattr(cluster, "snapshot", snapshot)
+    assert await may_stop(3) == 1
+
+
+async def test_a_missing_broker_gets_no_yes_from_incomplete_metadata(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    brokers = (broker(1, BrokerState.MISSING), broker(2), broker(3))
+    cluster.known = replace(cluster.known, brokers=brokers, is_partial=True)
+    assert await may_stop(1) == 2
+    assert capsys.readouterr().out.startswith("broker 1: unknown\n")
+
+
+@pytest.mark.parametrize("place", [HIDDEN_TOPICS, NO_TOPICS_RETURNED])
+async def test_who_may_not_see_all_topics_gets_no_answer(
+    cluster: Cluster, place: tuple[str, str], capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.known = replace(cluster.known, faults=(ReadFailure(*place, "needs Describe on Topic", NOW),))
+    assert await may_stop(1) == 2
+    assert capsys.readouterr() == (
+        "broker 1: unknown\n"
+        "  there may be topics that you cannot describe\n"
+        "  not verified: topic visibility, partition availability\n",
+        "ktui: there may be topics that you cannot describe: needs Describe on Topic\n",
+    )
+    assert await may_stop(1, as_json=True) == 2
+    (node,) = json.loads(capsys.readouterr().out)["nodes"]
+    assert (node["may_stop"], node["answer"], node["unverified"]) == (
+        False,
+        "unknown",
+        ["topics", "partitions"],
+    )
+
+
+async def test_a_wait_outlasts_the_restart_of_the_only_address(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    refused = ConnectError("k:9092", ConnectStep.CONNECT, "connection refused")
+    cluster.failures = [refused, refused]
+    assert await may_stop(1, wait_s=60) == 0
+    assert capsys.readouterr().err == f"ktui: note: waiting: {refused}\n"
+    cluster.failures = [refused]
+    with pytest.raises(ConnectError):
+        await may_stop(1)
+
+
+async def test_a_wait_does_not_try_a_refused_login_again(cluster: Cluster) -> None:
+    cluster.failures = [AuthenticationError("k:9092", ConnectStep.SASL, "the login was refused")]
+    with pytest.raises(AuthenticationError):
+        await may_stop(1, wait_s=60)
+
+
+async def test_a_controller_gets_a_no_amid_an_election(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.known = replace(cluster.known, quorum=None, controller=None)
+    cluster.brokers.quorum_error = NoResponseError("it has no leader")
+    assert await may_stop(102) == 1
+    assert capsys.readouterr().out.splitlines() == [
+        "controller 102: no",
+        "  the state of the controllers is unknown",
+        "  not verified: active controller",
+    ]
+
+
+async def test_no_wait_brings_a_right_that_is_missing(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.known = replace(cluster.known, quorum=None, controller=None)
+    cluster.brokers.quorum_error = AuthorizationError(
+        31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster"
+    )
+    assert await may_stop(1, wait_s=60) == 2
+    assert "needs Describe on Cluster" in capsys.readouterr().err

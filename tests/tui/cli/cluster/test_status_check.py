@@ -1,0 +1,76 @@
+"""The headline and the exit code of `ktui status` agree."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import CLUSTER_MISMATCH, NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.tui.cli.cluster.status_check import StatusReport, health_exit_code
+from ktui.tui.cli.cluster.status_problems import problem_list_lines
+from tests.tui.builders import NOW, broker, kraft, partition, small, topic
+
+UP = (broker(1), broker(2), broker(3))
+UNDER_MIN_ISR = kraft([topic("test-1", [partition(0, (1, 2, 3), (1,))])])
+DECOMMISSIONED = kraft([topic("orders")], brokers=(*UP, broker(4, BrokerState.MISSING)))
+
+
+def without_broker_3(replicas: tuple[int, ...], state: BrokerState = BrokerState.MISSING) -> ClusterSnapshot:
+    in_sync = tuple(one for one in replicas if one != 3)
+    return kraft([topic("orders", [partition(0, replicas, in_sync)])], brokers=(*UP[:2], broker(3, state)))
+
+
+def look_at(snapshot: ClusterSnapshot, *ignore: str) -> StatusReport:
+    watch = ProblemDetector()
+    watch.limits = ProblemLimits(ignore=ignore)
+    return StatusReport(snapshot, None, EMPTY_GROUPS, watch.check(snapshot, now=NOW))
+
+
+@pytest.mark.parametrize("is_strict", [False, True])
+@pytest.mark.parametrize(
+    ("snapshot", "ignore", "code"),
+    [
+        pytest.param(UNDER_MIN_ISR, "", 1, id="under min ISR"),
+        pytest.param(UNDER_MIN_ISR, "under-min-isr:test-*", 0, id="ignored topic"),
+        pytest.param(UNDER_MIN_ISR, "under-min-isr:other", 1, id="another topic is ignored"),
+        pytest.param(DECOMMISSIONED, "", 0, id="decommissioned broker"),
+        pytest.param(without_broker_3((1, 2, 3)), "", 1, id="missing broker"),
+        pytest.param(without_broker_3((1, 2, 3)), "broker-missing:3", 0, id="ignored broker"),
+        pytest.param(without_broker_3((1, 3)), "broker-missing:3", 1, id="ignored broker stops writes"),
+        pytest.param(without_broker_3((1, 3), BrokerState.FENCED), "", 1, id="fenced broker stops writes"),
+    ],
+)
+def test_only_listed_problems_fail_the_check(
+    snapshot: ClusterSnapshot, ignore: str, code: int, is_strict: bool
+) -> None:
+    look = look_at(snapshot, ignore)
+    assert look.code(is_strict=is_strict) == code
+    assert next(problem_list_lines(look.wrong, NOW, limit=None)).startswith("No problems found") == (
+        code == 0
+    )
+
+
+@pytest.mark.parametrize(
+    ("snapshot", "code"),
+    [
+        (replace(small(), controller=None), 1),
+        (replace(small(), is_partial=True), 2),
+        (replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),)), 2),
+    ],
+)
+def test_a_check_that_fails_without_a_listed_problem_is_not_an_all_clear(
+    snapshot: ClusterSnapshot, code: int
+) -> None:
+    look = look_at(snapshot, "cluster-unreachable")
+    assert look.code(is_strict=False) == code
+    headline = next(problem_list_lines(look.wrong, NOW, limit=None, passes=False))
+    assert headline.startswith("Health could not be confirmed; unknown: ")
+
+
+def test_an_address_of_another_cluster_fails_the_check_of_a_recording() -> None:
+    fault = ReadFailure(CLUSTER_MISMATCH, "host:9092", "belongs to cluster b, not a", NOW)
+    assert health_exit_code(replace(small(), faults=(fault,))) == 2

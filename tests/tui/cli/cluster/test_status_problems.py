@@ -1,0 +1,162 @@
+"""`ktui status` begins with what is wrong; `--strict` exits 1 for whatever is red."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DiskSizes, LogDirUsage, ReadFailure
+from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.live import oneshot
+from ktui.adapters.live.oneshot import OpenCluster
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cli.cluster import status_groups
+from ktui.tui.cli.cluster.status import _run_status, status
+from ktui.tui.cli.cluster.status_groups import DEFAULT_OBSERVATION_S
+from ktui.tui.cli.cluster.status_problems import problem_list_lines
+from tests.tui.builders import NOW, kraft, partition, small, topic, without_broker_2
+
+
+def lines_of(snapshot: ClusterSnapshot, limit: int | None = None, now: float = NOW) -> list[str]:
+    return list(problem_list_lines(ProblemDetector().check(snapshot, now=now), now, limit=limit))
+
+
+def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
+    first, titles, row, end = lines_of(without_broker_2(small()))
+    assert (first, end) == ("1 problem", "")
+    assert [*map(str.strip, filter(str.strip, titles.split("  ")))] == [
+        "PROBLEM",
+        "DURATION",
+        "IMPACT",
+        "NEXT",
+    ]
+    assert re.split(" {2,}", row)[1:] == [
+        "red",
+        "broker 2 is missing",
+        "41s",
+        "6 partitions under min ISR, 24 at min ISR",
+        "start broker 2",
+    ]
+
+
+def test_nothing_is_called_well_that_is_not_known() -> None:
+    assert lines_of(small()) == ["No problems found", ""]
+    silent = ReadFailure("ZooKeeper", "cluster", "silent", NOW, blocks=True)
+    known = lines_of(replace(small(), faults=(silent,)))
+    assert known[0] == "No problems found in the available data; unknown: ZooKeeper"
+    late = lines_of(replace(small(), is_partial=True))
+    assert late[0] == "No problems found in the available data; unknown: data that timed out"
+
+
+def test_many_problems_are_counted_where_they_are_not_shown() -> None:
+    alone = [partition(0, (1, 2, 3), (1, 2))]
+    lines = lines_of(kraft([topic(f"t{number:02}", alone) for number in range(30)]), limit=20)
+    assert lines[0] == "30 problems, worst first"
+    assert lines[-2] == "  and 10 more (use --all to list them)"
+
+
+async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
+    """Its cluster still names it as leader and in sync."""
+
+    async def refusing() -> frozenset[int]:
+        return frozenset({2})
+
+    async def no_fault() -> None:
+        """The other brokers are reachable."""
+
+    poll = SimpleNamespace(kind=SimpleNamespace(refusing=refusing))
+    asked: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault)
+    seen = await OpenCluster.with_reachability(
+        asked, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
+    )
+    assert [broker.state for broker in seen.brokers] == [BrokerState.UP, BrokerState.MISSING, BrokerState.UP]
+    (problem,) = ProblemDetector().check(seen, now=NOW).counted_problems
+    assert (problem.key, problem.effect.offline, problem.effect.partitions) == ("broker-missing:2", 1, 2)
+
+
+@pytest.fixture
+def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A red problem that leaves the cluster healthy enough for the exit code."""
+    lost = DiskSizes(1, {}, {1: (LogDirUsage("/a", "KafkaStorageException", None, None),)})
+    cluster = SimpleNamespace(silence=None)
+
+    async def snapshot() -> ClusterSnapshot:
+        return replace(small(), sizes=lost)
+
+    async def as_reached(told: ClusterSnapshot) -> ClusterSnapshot:
+        return told
+
+    @asynccontextmanager
+    async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
+        yield cluster
+
+    cluster.snapshot, cluster.as_reached, cluster.with_internal_topics = snapshot, as_reached, as_reached
+    monkeypatch.setattr(oneshot, "open_cluster", open_cluster)
+
+
+@pytest.mark.usefixtures("failed_disk")
+async def test_strict_exits_1_for_whatever_is_red(capsys: pytest.CaptureFixture[str]) -> None:
+    target = ConnectionConfig()
+    assert await _run_status(target, as_json=True, limit=None, watch_s=None) == 0
+    document = json.loads(capsys.readouterr().out)
+    assert [(each["key"], each["severity"]) for each in document["wrong"]] == [
+        ("log-directory-failed:1:/a", "red")
+    ]
+    assert document["not_looked_at"] == ["groups", "connectors"]
+    assert document["not_known"] == []
+    assert document["problems"] == []
+    assert await _run_status(target, as_json=False, limit=None, watch_s=None, is_strict=True) == 1
+    first, *rest = capsys.readouterr().out.splitlines()
+    assert first == "1 problem"
+    assert "Not checked: groups (--groups), connectors (--kafka-connect URL)" in rest
+    assert any(line.startswith("Partitions  30 in 5 topics") for line in rest)
+
+
+@pytest.mark.usefixtures("failed_disk")
+async def test_groups_are_looked_at_for_as_long_as_was_said(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    asked_s: list[float] = []
+
+    async def look_at_groups(_: object, __: ClusterSnapshot, seconds: float) -> GroupsSnapshot:
+        asked_s.append(seconds)
+        return EMPTY_GROUPS
+
+    monkeypatch.setattr(status_groups, "check_groups", look_at_groups)
+    assert await _run_status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 0
+    assert json.loads(capsys.readouterr().out)["not_looked_at"] == ["connectors"]
+    assert asked_s == [45.0]
+
+
+@pytest.mark.usefixtures("failed_disk")
+@pytest.mark.parametrize(("what", "code"), [("groups", 2), ("lag", 0)])
+async def test_strict_calls_nothing_well_that_no_broker_tells(
+    monkeypatch: pytest.MonkeyPatch, what: str, code: int
+) -> None:
+    """Groups that this principal may not describe are another thing: that stays so."""
+
+    async def look_at_groups(*_: object) -> GroupsSnapshot:
+        return GroupsSnapshot(faults=(ReadFailure(what, "broker 1", "no answer", NOW),))
+
+    monkeypatch.setattr(status_groups, "check_groups", look_at_groups)
+    monkeypatch.setattr(ProblemsSnapshot, "has_red", False)
+    for is_strict, expected in ((True, code), (False, 0)):
+        given = {"as_json": True, "limit": None, "watch_s": None, "groups_s": 1.0}
+        assert await _run_status(ConnectionConfig(), **given, is_strict=is_strict) == expected
+
+
+@pytest.mark.parametrize(
+    ("typed", "seconds"),
+    [([], None), (["--groups", "--json"], DEFAULT_OBSERVATION_S), (["--groups", "2m"], 120.0)],
+)
+def test_the_time_for_groups_may_be_left_out(typed: list[str], seconds: float | None) -> None:
+    assert status.make_context("status", ["-b", "one:9092", *typed]).params["groups_s"] == seconds

@@ -1,0 +1,119 @@
+"""What is typed into the form becomes a target and a profile without secrets."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from ktui.adapters.authentication.security import PasswordLogin, SecurityProtocol
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.live.detected_security import DetectedSecurity
+from ktui.tui.connect.form_values import (
+    PASSWORD_MECHANISMS,
+    build_entered_cluster,
+    credential_fields,
+    form_tls_settings,
+    validate_connection_form,
+)
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.writing import add_profile
+
+CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
+BROKERS: Final = (Address("a", 1), Address("b", 2))
+LOGIN: Final = {"user": "ops", "password": 'hun"ter2', "mechanism": "PLAIN"}
+
+
+def test_an_address_is_enough() -> None:
+    told = build_entered_cluster({"address": "a:1, b:2", "name": "mine"}, DetectedSecurity(BROKERS))
+    assert (told.target.bootstrap_servers, told.target.name) == (BROKERS, "mine")
+    assert told.settings == {"bootstrap_servers": ["a:1", "b:2"]}
+
+
+def test_where_zookeeper_was_named_it_is_asked_for_the_brokers_again() -> None:
+    told = build_entered_cluster({"address": "z:3/kafka"}, DetectedSecurity(BROKERS, zookeeper="z:3/kafka"))
+    assert (told.target.bootstrap_servers, told.target.zookeeper) == ((), "z:3/kafka")
+    assert told.settings == {"zookeeper": "z:3/kafka"}
+
+
+def test_a_password_reaches_the_target_and_never_the_file(tmp_path: Path) -> None:
+    file = tmp_path / "config.toml"
+    told = build_entered_cluster(
+        {"address": "a:1", "name": "p", **LOGIN}, DetectedSecurity(BROKERS, mechanisms=("PLAIN",))
+    )
+    security = told.target.security
+    assert security is not None
+    assert security.protocol is SecurityProtocol.SASL_PLAINTEXT
+    assert isinstance(security.login, PasswordLogin)
+    assert security.login.password.reveal() == 'hun"ter2'
+    add_profile(file, "p", told.settings)
+    assert "hun" not in file.read_text()
+    assert '"sasl.password" = { prompt = true }' in file.read_text()
+    assert read_config(file).profile("p").bootstrap_servers == BROKERS
+
+
+def test_a_login_that_the_cluster_does_not_want_is_left_out() -> None:
+    told = build_entered_cluster({"address": "a:1", "ca": "/nowhere.pem", **LOGIN}, DetectedSecurity(BROKERS))
+    assert told.settings == {"bootstrap_servers": ["a:1", "b:2"]}
+    assert told.target.security is not None
+    assert told.target.security.login is None
+
+
+def test_what_was_saved_can_be_read_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    here, file = tmp_path / "here", tmp_path / "elsewhere" / "config.toml"
+    here.mkdir()
+    monkeypatch.chdir(here)
+    for name in ("authority.pem", "client.pem"):
+        (here / name).write_text((CERTIFICATES / name).read_text())
+    files = {"ca": "authority.pem", "certificate": "client.pem"}
+    told = build_entered_cluster(
+        {"address": "a:1", "name": "p", **files}, DetectedSecurity(BROKERS, has_tls=True)
+    )
+    add_profile(file, "p", told.settings)
+    security = read_config(file).profile("p").security()
+    assert security is not None
+    assert told.target.security is not None
+    assert security.tls.trusted == told.target.security.tls.trusted == form_tls_settings(files).trusted
+    assert security.tls.identity is not None
+
+
+def test_every_mechanism_that_is_offered_can_be_used() -> None:
+    (mechanism,) = (spec for spec in credential_fields(PASSWORD_MECHANISMS) if spec.key == "mechanism")
+    for each in mechanism.choices:
+        entrance = DetectedSecurity(BROKERS, has_tls=True, mechanisms=mechanism.choices)
+        assert (
+            build_entered_cluster({"address": "a:1", **LOGIN, "mechanism": each}, entrance).target.security
+            is not None
+        )
+
+
+def test_mechanisms_without_a_password_are_not_asked_for() -> None:
+    assert credential_fields(("GSSAPI", "OAUTHBEARER")) == ()
+
+
+@pytest.mark.parametrize(
+    ("given", "field", "sentence"),
+    [
+        ({"address": "a"}, "address", "has no port"),
+        ({"address": "a:1", "name": "taken"}, "name", "is already in use"),
+        ({"address": "a:1", "name": "a b"}, "name", "letters"),
+    ],
+)
+def test_what_cannot_be_used_is_told_at_its_field(given: dict[str, str], field: str, sentence: str) -> None:
+    assert sentence in validate_connection_form(given, frozenset({"taken"}))[field]
+
+
+def test_a_file_is_not_read_while_its_name_is_typed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    file = tmp_path / "client.properties"
+    file.write_text("bootstrap.servers=b1:9092")
+    monkeypatch.setattr("ktui.tui.connect.pasted.read_text", lambda *_, **__: pytest.fail("was read"))
+    assert validate_connection_form({"address": str(file)}, frozenset()) == {}
+
+
+def test_a_certificate_file_that_is_not_there_is_told() -> None:
+    with pytest.raises(
+        ConfigError, match=r"connection form: ssl\.truststore\.location: /nowhere\.pem cannot be read"
+    ):
+        form_tls_settings({"ca": "/nowhere.pem"})

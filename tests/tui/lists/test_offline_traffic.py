@@ -1,0 +1,45 @@
+from __future__ import annotations
+
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.tui.lists.offline_traffic import find_interrupted_topics
+from tests.tui.builders import NOW, kraft, partition, topic
+from tests.tui.harness import console
+from tests.tui.made_up_rates import rates
+
+LOST = partition(0, [2], [2], leader=-1)
+TOPICS = (
+    topic("audit", [LOST]),
+    topic("half", [LOST, partition(1, [1])]),
+    topic("idle", [LOST]),
+    topic("__x", [LOST], is_internal=True),
+    topic("orders"),
+)
+MOVED = (2.0, 2.0, 2.0, None, None)
+RATES = rates(
+    {
+        "audit": MOVED,
+        "half": MOVED,
+        "idle": (0.0, 0.0, 0.0, None, None),
+        "__x": MOVED,
+        "orders": (5.0,) * 5,
+        CLUSTER: (7.0, 7.0, 7.0, 5.0, 5.0),
+    }
+)
+
+
+def test_what_moved_until_it_went_offline() -> None:
+    assert find_interrupted_topics(TopicMap.of(TOPICS), RATES) == [("audit", NOW - 2, 2.0)]
+    assert find_interrupted_topics(TopicMap.of([topic("audit")]), RATES) == []
+
+
+async def test_it_is_first_on_the_overview_and_among_those_that_stopped() -> None:
+    async with console(kraft(TOPICS), size=(120, 40)) as ui:
+        await ui.move(RATES)
+        assert ui.line_with("Busiest topics")
+        assert any("audit" in line and "offline" in line and "2.0" in line for line in ui.lines)
+        await ui.press("colon")
+        await ui.type("stopped")
+        await ui.press("enter")
+        await ui.until(lambda: "1 went idle in the last five minutes" in ui.text)
+        assert "1 offline" in ui.line_with("audit")

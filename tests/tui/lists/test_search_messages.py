@@ -1,0 +1,103 @@
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.tail_snapshot import (
+    PartitionPosition,
+    TailCounts,
+    TailProgress,
+    TailSnapshot,
+    TailState,
+)
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, parse_start
+from ktui.tui.cli.records.tail_runner import SearchProgress
+from ktui.tui.lists.search_messages import describe_search_estimate, describe_topic_matches, format_time_delta
+from ktui.tui.views.tail.search_lines import search_status_lines
+from tests.tui.scripted_tail import AT_MS
+
+SPEC = TailSpec("*", EARLIEST, filter=parse_filter("key=c42", 0))
+
+
+def topic(name: str, matched: int, *, is_read_through: bool = True) -> TailSnapshot:
+    places = tuple(PartitionPosition(at, 0, 1, 1, is_read=at == 0) for at in range(6))
+    return TailSnapshot(
+        TailSpec(name), counts=TailCounts(matched=matched), places=places, is_read_through=is_read_through
+    )
+
+
+def search(*topics: TailSnapshot) -> TailSnapshot:
+    return TailSnapshot(SPEC, topics=topics)
+
+
+LONG = replace(
+    search(topic("a", 0), topic("b", 0)),
+    state=TailState.READING,
+    progress=TailProgress(500, 5_000, 54.0, 3 << 30),
+)
+
+
+@pytest.mark.parametrize(
+    ("before", "at", "told"),
+    [
+        (5, 5, "+0ms"),
+        (0, 1_299, "+1.2s"),
+        (0, 59_999, "+59.9s"),
+        (0, 300_000, "+5m"),
+        (9, 2, "-7ms"),
+        (-1, 5, ""),
+    ],
+)
+def test_the_time_since_the_record_before(before: int, at: int, told: str) -> None:
+    assert format_time_delta(before, at) == told
+
+
+def test_only_what_was_read_through_is_a_gap() -> None:
+    found, gap, unread = topic("a", 1), topic("b", 0), topic("c", 0, is_read_through=False)
+    assert (
+        describe_topic_matches(search(found, gap, unread))
+        == "Found in 1 of 3 topics; not in b; c not fully searched."
+    )
+    assert describe_topic_matches(search(found, found)) == "Found in all 2 topics."
+    assert describe_topic_matches(search(gap)) == "Not found in b."
+    assert describe_topic_matches(replace(search(found, gap), spec=TailSpec("*"))) is None
+
+
+@pytest.mark.parametrize(
+    ("start", "part"),
+    [
+        ("latest", "since the search began"),
+        ("-20", "among the last 20 records of each partition"),
+        ("+500", "from offset +500"),
+        ("2026-11-23 13:00", "since 2026-11-23 13:00"),
+    ],
+)
+def test_a_gap_names_the_part_that_was_searched(start: str, part: str) -> None:
+    view = replace(search(topic("a", 0)), spec=replace(SPEC, start=parse_start(start, AT_MS)))
+    assert (describe_topic_matches(view) or "").startswith(f"Not found in a {part}")
+
+
+def test_the_console_names_a_topic_that_it_follows_and_could_not_fully_search() -> None:
+    damaged = replace(topic("b", 0, is_read_through=False), state=TailState.WAITING)
+    ((said,),) = search_status_lines(search(topic("a", 1), damaged), "^x")
+    assert said.text == "Found in 1 of 2 topics; b not fully searched."
+
+
+def test_a_long_search_is_announced_once(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    assert describe_search_estimate(replace(LONG, progress=TailProgress(0, 5_000, 2.0, 1))) is None
+    progress = SearchProgress(is_wanted=True)
+    progress.update(LONG)
+    progress.update(LONG)
+    assert capsys.readouterr().err == (
+        "ktui: note: up to 5,000 records (about 3.0 GiB) to read in 2 of 12 partitions in 2 topics: about 54s left;"
+        " press ctrl+c to stop\n"
+    )
+    monkeypatch.setattr("sys.stderr.isatty", lambda: True)
+    progress.update(LONG)
+    with progress.hidden():
+        assert capsys.readouterr().err == f"\r10% read, 54s left, 0 found\r\r{' ' * 27}\r"

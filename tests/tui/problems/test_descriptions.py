@@ -1,0 +1,22 @@
+"""What is wrong, in words."""
+
+from __future__ import annotations
+
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+from ktui.tui.problems.descriptions import problem_title
+
+
+def test_one_more_topic_is_one() -> None:
+    others = [
+        Problem(
+            ProblemKind.ONE_COPY,
+            ProblemSubject(place="others"),
+            Severity.NOTE,
+            effect=ProblemImpact(count=count),
+        )
+        for count in (1, 2)
+    ]
+    assert list(map(problem_title, others)) == [
+        "1 more topic has only one replica",
+        "2 more topics have only one replica",
+    ]

@@ -1,0 +1,94 @@
+"""What goes on, what stands still and what to do, by snapshots that were made up."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import NO_BROKER, NO_ZOOKEEPER, ClusterSnapshot, ControllerProbe, ReadFailure
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import plain
+from tests.tui.builders import NOW, kraft, small, zookeeper
+from tests.tui.states import no_quorum, zookeeper_lost
+
+UTC = TimeFormatter(is_utc=True)
+WIDE = 200
+
+
+def told(snapshot: ClusterSnapshot, width: int = WIDE) -> list[str]:
+    stopped = summarize_outage(snapshot, UTC)
+    return [] if stopped is None else [stopped.headline, *map(plain, stopped.lines(width))]
+
+
+def leaderless(*answers: bool | None) -> ClusterSnapshot:
+    asked = (ControllerProbe(101 + at, f"c:{at}", each, NOW - at) for at, each in enumerate(answers))
+    return kraft([], quorum=None, controller=None, has_no_controller=True, controllers=tuple(asked))
+
+
+def test_a_healthy_cluster_has_none() -> None:
+    assert told(small()) == told(zookeeper([])) == []
+
+
+def test_a_lost_majority_in_a_wide_and_in_a_narrow_window() -> None:
+    headline, goes_on, stands, following = told(no_quorum().snapshot)
+    assert headline == "The quorum has no majority: 1 of 3 controllers responding, 2 required."
+    assert goes_on == "   Working    producing and consuming, with the leaders as of 13:59:48Z"
+    assert stands.endswith("if a broker fails now, its partitions go offline")
+    start = "   Next       start controller 101 or 102 (either is enough)"
+    assert (
+        following
+        == f"{start}. Controller 101 has the newest log. Do not stop any broker: it would not rejoin."
+    )
+    assert told(no_quorum().snapshot, 80)[3] == start
+    assert all(len(line) <= 80 for line in told(no_quorum().snapshot, 80))
+
+
+@pytest.mark.parametrize(
+    ("answers", "headline", "following"),
+    [
+        ((False, False, False), "No active controller: none of the 3 controllers is reachable from this host.",
+         "start 2 of 101, 102 and 103"),
+        ((True, True, True), "The quorum is electing a leader: 3 of 3 controllers responding.", "wait"),
+        ((False, False), "No active controller: none of the 2 controllers is reachable from this host.",
+         "start controllers 101 and 102"),
+        ((False,), "No active controller: the only controller is not responding.", "start controller 101"),
+        ((), "No active controller.", "check that the controllers are running"),
+    ],
+    ids=str,
+)  # fmt: skip
+def test_who_is_to_be_started(answers: tuple[bool, ...], headline: str, following: str) -> None:
+    said, *_, last = told(leaderless(*answers))
+    assert said == headline
+    assert last.startswith(f"   Next       {following}")
+
+
+def test_a_silent_zookeeper() -> None:
+    headline, goes_on, _, following = told(zookeeper_lost().snapshot, 80)
+    assert headline == "ZooKeeper is not responding."
+    assert goes_on.endswith("with the leaders as of 13:59:27Z")
+    assert following == "   Next       start ZooKeeper. Do not stop any broker: it would not rejoin."
+
+
+def test_a_zookeeper_that_is_silent_from_the_start_leaves_the_brokers_unknown() -> None:
+    silence = ReadFailure(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True)
+    _, goes_on, _, following = told(ClusterSnapshot(faults=(silence,)))
+    assert goes_on == "   Working    unknown: the broker addresses are stored in ZooKeeper"
+    assert "-b HOST:PORT" in following
+
+
+def test_without_a_broker_nothing_is_read_or_written_though_zookeeper_answers() -> None:
+    seen = zookeeper([], brokers=(), controller=None, has_no_controller=True, sources=("zookeeper",))
+    assert told(seen)[:3] == [
+        "No broker is responding.",
+        "   Working    only ZooKeeper is responding",
+        "   Blocked    producing, consuming and all other requests",
+    ]
+
+
+def test_controllers_that_still_answer_are_told_where_no_broker_does() -> None:
+    silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
+    headline, goes_on, *_ = told(replace(small(), faults=(silence,)))
+    assert headline == "No broker is responding."
+    assert goes_on == "   Working    the controllers: 3 of 3 up, led by 101"

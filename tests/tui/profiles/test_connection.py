@@ -1,0 +1,84 @@
+"""A profile that is opened while nobody may be asked."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, PromptRequiredError
+from ktui.adapters.tunnels.tunnel import TunnelError
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.connection import unattended_connection_config
+from ktui.tui.profiles.profile import Profile
+from tests.support.network import sshd
+from tests.support.network.strangers import closed_port
+from tests.support.patience import PATIENCE_S
+from tests.tui.profiles.test_changed_secrets import PROFILE, password_of
+
+
+def opened(folder: Path, password: str) -> ConnectionConfig:
+    file = folder / "config.toml"
+    file.write_text(PROFILE + password)
+    file.chmod(0o600)
+    return unattended_connection_config(read_config(file).profile("p"))
+
+
+def test_a_password_that_is_typed_is_not_asked_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
+    monkeypatch.setattr("getpass.getpass", pytest.fail)
+    with pytest.raises(PromptRequiredError, match=r"sasl\.password: must be entered at a prompt"):
+        opened(tmp_path, "{ prompt = true }")
+
+
+def test_a_command_has_no_terminal_to_ask_on(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("GPG_TTY", "/dev/pts/0")
+    words = [sys.executable, "-c", "import os; print(os.getsid(0), os.environ.get('GPG_TTY'))"]
+    security = opened(tmp_path, f"{{ command = {json.dumps(words)} }}").security
+    assert security is not None
+    assert security.reread is not None
+    for each in (security, security.reread()):
+        session, terminal = str(password_of(each)).split()
+        assert (int(session) != os.getsid(0), terminal) == (True, "None")
+
+
+def test_a_command_that_fails_wants_a_person_and_one_that_is_missing_does_not(tmp_path: Path) -> None:
+    with pytest.raises(PromptRequiredError, match="false exited with code 1"):
+        opened(tmp_path, '{ command = ["false"] }')
+    with pytest.raises(ConfigError, match="no-such-program") as caught:
+        opened(tmp_path, '{ command = ["no-such-program"] }')
+    assert not isinstance(caught.value, PromptRequiredError)
+
+
+def test_a_profile_that_comes_to_ask_later_does_not(tmp_path: Path) -> None:
+    security = opened(tmp_path, '"old"').security
+    (tmp_path / "config.toml").write_text(PROFILE + "{ prompt = true }")
+    assert security is not None
+    assert security.reread is not None
+    with pytest.raises(PromptRequiredError):
+        security.reread()
+
+
+def test_ssh_opens_no_window_for_a_password_until_somebody_logs_in(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    if (reason := sshd.why_not()) is not None:
+        pytest.skip(reason)
+    with sshd.Sshd(tmp_path) as server:
+        server.lock_key("open sesame")
+        monkeypatch.setenv("PATH", server.path)
+        monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
+        monkeypatch.setenv("SSH_ASKPASS", server.answering("open sesame"))
+        monkeypatch.setenv("SSH_ASKPASS_REQUIRE", "force")
+        via = unattended_connection_config(Profile("p", via=server.via)).via
+        assert via is not None
+        with pytest.raises(TunnelError, match="Permission denied"):
+            via.open(Address("127.0.0.1", int(closed_port().partition(":")[2])), PATIENCE_S)
+        assert via.needs_user_input
+        via.log_in()
+        assert not via.needs_user_input

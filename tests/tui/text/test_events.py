@@ -1,0 +1,181 @@
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.events import ConfigsChanged, MovingChanged, SourceName, Stamp
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.text.events import (
+    describe_consequences,
+    describe_entry,
+    describe_outcome,
+    entry_subject,
+    event_group_title,
+    event_group_tone,
+    short_outcome,
+    summarize_event_group,
+)
+from ktui.widgets.text.cells import Tone
+from tests.adapters.cluster.clusters import partition
+from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, topic, without
+
+
+def dead_broker() -> ScriptedCluster:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"), topic("b"))
+    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(topic("a"), 2), without(topic("b"), 2)))
+    scripted.wait(1)
+    return scripted
+
+
+def healed() -> EventGroup:
+    scripted = dead_broker()
+    scripted.wait(40)
+    rows = (partition(0), partition(1, 1, epoch=1), partition(2, 3))
+    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(topic("a", *rows), topic("b", *rows)))
+    return scripted.stories[0]
+
+
+def test_a_dead_broker_in_one_line() -> None:
+    (story,) = dead_broker().stories
+    assert event_group_title(story) == "broker 2 left"
+    assert describe_consequences(story) == "2 leaders moved, 6 ISR shrinks"
+    assert describe_outcome(story, story.started_at + 41) == "ongoing for 41s"
+    assert summarize_event_group(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, ongoing"
+    assert event_group_tone(story) is Tone.WARN
+
+
+def test_the_same_line_when_it_is_back() -> None:
+    story = healed()
+    assert summarize_event_group(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, resolved after 41s"
+    assert event_group_tone(story) is Tone.NORMAL
+
+
+def test_leaders_that_move_back_are_not_counted_twice_and_what_came_first_is_first() -> None:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"))
+    scripted.tell(scripted.topics(without(topic("a"), 2)))
+    scripted.wait(0.5)
+    scripted.tell(scripted.brokers(1, 3))
+    scripted.wait(40)
+    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.wait(1)
+    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
+    (story,) = scripted.stories
+    assert story.counts[EventKind.LEADER_MOVED] == 2
+    assert describe_consequences(story) == "1 leader moved, 3 ISR shrinks"
+    assert story.started_at == min(part.at for part in story.parts)
+
+
+def test_partitions_that_are_moved_are_counted_with_where_they_leave() -> None:
+    scripted = ScriptedCluster(LOG)
+    scripted.load(replace(topic("a"), moving=()), brokers=(1, 2, 3, 4))
+    for replicas, moving in (((4, 1, 2, 3), (0, 1)), ((4, 1, 3), ())):
+        rows = [partition(at, 1, replicas=replicas, isr=replicas) for at in (0, 1)]
+        scripted.tell(scripted.topics(replace(topic("a", *rows, partition(2)), moving=moving)))
+        scripted.wait(5)
+    assert "2 partitions reassigned from broker 2" in [event_group_title(story) for story in scripted.stories]
+
+
+def test_single_entries_say_what_happened_to_whom() -> None:
+    story = healed()
+    said = {
+        f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
+    }
+    assert {
+        "broker 2 left",
+        "broker 2 joined",
+        "a-1 leader 2 → 1  epoch 1",
+        "b-0 ISR 1,2,3 → 1,3",
+        "b-0 ISR 1,3 → 1,2,3",
+    } <= said
+
+
+def test_a_move_whose_aim_is_not_known_yet_names_none() -> None:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"))
+    for moving in ({}, {"a": (0,)}, {}):
+        scripted.tell(MovingChanged(scripted.stamp(), moving))
+        scripted.wait(5)
+    (story,) = scripted.stories
+    said = [
+        f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
+    ]
+    assert said == ["a-0 reassignment started", "a-0 reassignment ended, replicas remain 1,2,3"]
+
+
+def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> None:
+    scripted = ScriptedCluster(POLL)
+    scripted.load()
+    scripted.tell(scripted.topics(*(topic(f"t{number}") for number in range(5))))
+    scripted.wait(1.5)
+    scripted.tell(scripted.topics(topic("u")))
+    many, one = scripted.stories
+    assert summarize_event_group(many) == "5 topics created (t0, t1, t2, …)"
+    assert summarize_event_group(one) == "u  topic created  3 partitions, RF 3"
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "changes", "said"),
+    [
+        ("topic", "a", {"retention.ms": "86400000"}, "a  retention.ms = 1d"),
+        ("topic", "a", {"retention.ms": None}, "a  retention.ms override removed"),
+        ("broker", "2", {"log.cleaner.threads": "2"}, "broker 2  log.cleaner.threads = 2"),
+        ("broker", "", {"sasl.jaas.config": "***"}, "sasl.jaas.config of broker (default) = ***"),
+        ("topic", "a\x1b[31m", {"x": "y\x07"}, None),
+    ],
+)
+def test_configuration(kind: str, name: str, changes: dict[str, str | None], said: str | None) -> None:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"))
+    scripted.tell(ConfigsChanged(scripted.stamp(), kind, name, changes))
+    words = summarize_event_group(scripted.stories[0])
+    assert words.isprintable()
+    assert said is None or words == said
+
+
+def test_a_source_that_is_stale_is_named_once() -> None:
+    told = "zookeeper: ZooKeeper does not answer; its data is stale"
+    assert (
+        describe_entry(TimelineEntry(EventKind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=told))
+        == "ZooKeeper does not answer"
+    )
+    assert (
+        describe_entry(
+            TimelineEntry(
+                EventKind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail="poll: no broker is responding"
+            )
+        )
+        == "no broker is responding"
+    )
+
+
+def test_an_absence_whose_beginning_nobody_saw_has_no_duration() -> None:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(without(topic("a"), 2), brokers=(1, 3))
+    scripted.wait(30)
+    back = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
+    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(back))
+    (story,) = scripted.stories
+    assert (event_group_title(story), describe_outcome(story), short_outcome(story, 0)) == (
+        "broker 2 joined",
+        "resolved",
+        "resolved",
+    )
+
+
+def test_a_broker_that_is_back_before_its_replicas_were_missed_did_not_heal_in_no_time() -> None:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"))
+    scripted.tell(scripted.brokers(1, 2))
+    scripted.wait(0.3)
+    scripted.tell(scripted.brokers(1, 2, 3))
+    (story,) = scripted.stories
+    assert (event_group_title(story), describe_outcome(story), short_outcome(story, 0)) == (
+        "broker 3 left",
+        "",
+        "",
+    )

@@ -1,0 +1,163 @@
+"""Themes: which there are, and whether everything in them can be read."""
+
+from __future__ import annotations
+
+import re
+from itertools import product
+from pathlib import Path
+
+import pytest
+from rich.color import Color as RichColor
+from rich.color import ColorSystem
+from textual.color import Color
+
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.profiles.config import Config, read_config
+from ktui.tui.themes.palettes import OWN_THEMES, resolve_appearance
+from ktui.tui.themes.textual_themes import KNOWN_THEMES, adapt_textual_theme
+from tests.tui.builders import small, without_broker_2
+from tests.tui.harness import Console, console
+
+ROOT = Path(__file__).resolve().parents[3]
+TEXT = (
+    "foreground", "foreground-muted", "text-primary", "text-secondary", "text-accent", "text-success",
+    "text-warning", "text-error",
+)  # fmt: skip
+PAGES = ("background", "surface", "primary-muted")
+USED = frozenset((*TEXT, *PAGES))
+LEAST_CONTRAST = {"ktui-dark": 4.5, "ktui-light": 4.5, "ktui-high-contrast": 7.0}
+
+
+def variables(theme: str) -> dict[str, str]:
+    made = OWN_THEMES[theme].to_color_system().generate()
+    return {**made, **OWN_THEMES[theme].variables}
+
+
+def contrast(one: str, other: str) -> float:
+    """By WCAG 2: from 1 to 21."""
+    lighter, darker = sorted((luminance(one), luminance(other)), reverse=True)
+    return (lighter + 0.05) / (darker + 0.05)
+
+
+def luminance(colour: str) -> float:
+    red, green, blue = (
+        part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4
+        for part in Color.parse(colour).normalized
+    )
+    return 0.2126 * red + 0.7152 * green + 0.0722 * blue
+
+
+@pytest.mark.parametrize("theme", LEAST_CONTRAST)
+@pytest.mark.parametrize("colours", [ColorSystem.TRUECOLOR, ColorSystem.EIGHT_BIT])
+def test_every_text_can_be_read_on_every_page(theme: str, colours: ColorSystem) -> None:
+    """Also as a terminal of 256 colours shows it."""
+    made = {name: as_shown(colour, colours) for name, colour in variables(theme).items() if name in USED}
+    poor = {
+        (text, page): round(contrast(made[text], made[page]), 1)
+        for text, page in product(TEXT, PAGES)
+        if contrast(made[text], made[page]) < LEAST_CONTRAST[theme]
+    }
+    assert poor == {}
+
+
+def as_shown(colour: str, colours: ColorSystem) -> str:
+    return RichColor.parse(colour).downgrade(colours).get_truecolor().hex
+
+
+def test_the_terminals_own_colours_are_used_by_their_names_only() -> None:
+    theme = OWN_THEMES["terminal"]
+    made = variables("terminal")
+    named = [made[name] for name in (*TEXT, *PAGES)]
+    assert theme.ansi
+    assert all(colour.startswith("ansi_") or colour == "transparent" for colour in named)
+
+
+@pytest.mark.parametrize("theme", OWN_THEMES)
+async def test_what_is_wrong_looks_alike_everywhere(theme: str) -> None:
+    made = variables(theme)
+    async with console(without_broker_2(small()), look=ConsoleAppearance(theme)) as shown:
+        styles = shown.app.header._tones
+        for tone, variable in (("bad", "text-error"), ("warn", "text-warning"), ("good", "text-success")):
+            drawn = styles[tone].color  # type: ignore[index]
+            assert drawn is not None
+            assert drawn == Color.parse(made[variable]).rich_color
+
+
+def test_an_unknown_theme_is_refused_with_its_line_and_the_names_of_ours(tmp_path: Path) -> None:
+    file = tmp_path / "config.toml"
+    file.write_text("utc = true\ntheme = 'pink'")
+    with pytest.raises(ConfigError, match=r"toml: line 2: theme: 'pink' is not one of ktui-dark, ktui-light"):
+        resolve_appearance(read_config(file))
+    assert resolve_appearance(Config(theme="Nord", file="config.toml")).theme == "nord"
+
+
+@pytest.mark.thorough
+async def test_a_theme_is_put_on_by_its_word() -> None:
+    async with console(small()) as shown:
+        assert shown.app.theme == "ktui-dark"
+        for typed, worn in (
+            ("theme light", "ktui-light"),
+            ("theme", "ktui-high-contrast"),
+            ("theme terminal", "terminal"),
+            ("theme", "ktui-dark"),
+        ):
+            await shown.press("colon")
+            await shown.type(typed)
+            await shown.press("enter")
+            assert shown.app.theme == worn
+        assert 'Theme: ktui-dark. To keep it, set theme = "ktui-dark" in config.toml.' in said(shown)
+        await shown.press("colon")
+        await shown.type("theme pink")
+        await shown.press("enter")
+        wrong = "Unknown theme 'pink'. Choose from: ktui-dark, ktui-light, ktui-high-contrast, terminal, textual-dark,"
+        assert any(sentence.startswith(wrong) for sentence in said(shown))
+        for typed, worn in (("theme nord", "nord"), ("theme mocha", "catppuccin-mocha")):
+            await shown.press("colon")
+            await shown.type(typed)
+            await shown.press("enter")
+            assert shown.app.theme == worn
+            assert shown.app.current_theme.variables["text-primary"] == adapt_textual_theme(worn).primary
+
+
+@pytest.mark.parametrize("name", KNOWN_THEMES)
+def test_the_themes_of_textual_can_be_read(name: str) -> None:
+    made = adapt_textual_theme(name).variables | {
+        part: getattr(adapt_textual_theme(name), part) for part in ("background", "surface", "foreground")
+    }
+    poor = {pair for pair in product(TEXT, PAGES) if contrast(made[pair[0]], made[pair[1]]) < 4.4}
+    assert poor == set()
+
+
+def said(shown: Console) -> list[str]:
+    return [standing.message for standing in shown.app._notifications]
+
+
+def test_colours_have_one_home() -> None:
+    """Everything else names what a text means."""
+    literal = re.compile(r"#[0-9a-fA-F]{6}\b|\bansi_[a-z]+|rgb\(")
+    homes = {"tui/themes/palettes.py", "widgets/text/tones.py"}
+    sources = [*ROOT.glob("tui/**/*.py"), *ROOT.glob("widgets/**/*.py"), *ROOT.glob("tui/**/*.tcss")]
+    found = {
+        f"{path.relative_to(ROOT)}: {match[0]}"
+        for path in sources
+        if str(path.relative_to(ROOT)) not in homes
+        for match in literal.finditer(path.read_text(encoding="utf-8").replace("ansi_color", ""))
+    }
+    assert found == set()
+
+
+@pytest.mark.parametrize(
+    ("colours", "configured", "worn"),
+    [
+        ("0;15", None, "ktui-light"),
+        ("0;default;7", None, "ktui-light"),
+        ("15;0", None, None),
+        ("0;15", "nord", "nord"),
+    ],
+)
+def test_a_light_terminal_gets_the_light_theme_unless_one_is_configured(
+    colours: str, configured: str | None, worn: str | None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("COLORFGBG", colours)
+    assert resolve_appearance(Config(theme=configured)).theme == worn

@@ -1,0 +1,97 @@
+"""Who feels a problem."""
+
+from __future__ import annotations
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.problems.model import (
+    NO_EFFECT,
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+)
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner
+from ktui.tui.lists.slices import run_steps_sync
+from ktui.tui.views.problems.affected_clients import KnownClients, affected_client_lines
+from ktui.tui.views.topics.consumers import ConsumerIndexer
+from ktui.widgets.text.cells import plain
+from tests.tui.builders import kraft, partition, small, topic, without_broker_2
+from tests.tui.made_up_groups import detail, listed, part, view
+
+STUCK = part(2, 55, 2_648, topic="payments", status=LagStatus.STALLED)
+WELL = part(0, 60, 60, status=LagStatus.OK)
+DETAILS = {one.name: one for one in (detail("billing", WELL), detail("reports", STUCK, WELL))}
+GROUPS = view(*map(listed, DETAILS), details=DETAILS)
+SINK = Connector("to-warehouse", "sink", "FAILED", "w", class_name="JdbcSink", topics=("orders",), trace="x")
+CONNECTORS = ConnectorsSnapshot((SINK,))
+
+
+def felt(
+    about: ProblemSubject,
+    kind: ProblemKind = ProblemKind.BROKER_MISSING,
+    effect: ProblemImpact = NO_EFFECT,
+    snapshot: ClusterSnapshot | None = None,
+) -> list[str]:
+    readers = run_steps_sync(ConsumerIndexer().update(GROUPS, ProblemsSnapshot(), CONNECTORS))
+    damage = NO_IMPACT
+    if about.broker is not None:
+        damage = run_steps_sync(
+            ImpactScanner(about.broker).find(without_broker_2(snapshot or small()).topics)
+        )
+    problem = Problem(kind, about, Severity.RED, effect=effect)
+    return [
+        plain(line)
+        for line in affected_client_lines(problem, damage, KnownClients(readers, GROUPS, CONNECTORS))
+    ]
+
+
+def test_those_who_use_what_is_stopped() -> None:
+    told = felt(ProblemSubject(topic="orders"), ProblemKind.PARTITIONS_OFFLINE, ProblemImpact(offline=1))
+    assert told == ["Affects  its producers (consumed by billing and reports)"]
+    told = felt(ProblemSubject(topic="clicks"), ProblemKind.UNDER_MIN_ISR, ProblemImpact(refuse_writes=1))
+    assert told == ["Affects  its producers (no consumer groups)"]
+
+
+def test_whom_kafkas_own_topics_serve() -> None:
+    own = [
+        topic(f"__{name}", [partition(0, [2])], is_internal=True)
+        for name in ("consumer_offsets", "transaction_state")
+    ]
+    snapshot = kraft([*own, topic("clicks", [partition(0, [2, 3, 1])])])
+    (told,) = felt(ProblemSubject(broker=2), snapshot=snapshot)
+    assert told == "Affects  offset commits and transactions"
+    told = felt(
+        ProblemSubject(topic="__consumer_offsets"), ProblemKind.UNDER_MIN_ISR, ProblemImpact(refuse_writes=1)
+    )
+    assert told == ["Affects  offset commits"]
+    (told,) = felt(ProblemSubject(broker=2), snapshot=kraft([own[0], topic("orders", [partition(0, [2])])]))
+    assert told == "Affects  offset commits, and producers to orders (consumed by billing and reports)"
+
+
+def test_what_a_broker_stops_is_found_by_its_topics() -> None:
+    (told,) = felt(ProblemSubject(broker=2))
+    assert told.startswith("Affects  producers to ")
+    assert "orders" in told
+    assert told.endswith("(consumed by billing and reports)")
+
+
+def test_nobody_feels_yet_what_only_the_next_loss_stops() -> None:
+    (told,) = felt(
+        ProblemSubject(topic="orders"), ProblemKind.UNDER_REPLICATED, ProblemImpact(one_from_refusing=1)
+    )
+    assert told.startswith("Affects  no clients yet. One more failure would block its producers (consumed by")
+
+
+def test_where_a_group_does_not_get_on() -> None:
+    (told,) = felt(ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK)
+    assert told.startswith("At  payments-2 offset 55, lag 2,593")
+    assert felt(ProblemSubject(group="unknown"), ProblemKind.GROUP_STUCK) == []
+
+
+def test_what_a_failed_connector_does_not_bring() -> None:
+    (told,) = felt(ProblemSubject(connector="to-warehouse"), ProblemKind.CONNECTOR_FAILED)
+    assert told == "Affects  JdbcSink is delivering no records from orders"

@@ -1,0 +1,28 @@
+"""All that is wrong in rows, whatever its kind."""
+
+from __future__ import annotations
+
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.problems.problem_rows import axis_title, columns
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables.table_lines import GUTTER
+from tests.tui.builders import NOW
+
+UTC = TimeFormatter(is_utc=True)
+
+
+def test_the_axis_says_when_it_begins_also_shortly_after_midnight() -> None:
+    after_midnight = NOW - NOW % 86_400 + 3 * 3_600
+    assert axis_title(UTC, after_midnight, 6 * 3_600.0).split() == ["21:00", "03:00"]
+    begins, ends = axis_title(UTC, after_midnight, 7 * 86_400.0).rsplit(maxsplit=1)
+    assert (begins.rstrip(), ends) == (UTC.short(after_midnight - 7 * 86_400, after_midnight), "03:00")
+
+
+def test_in_a_small_window_what_helps_stays() -> None:
+    assert [placed.spec.key for placed in lay_out(columns(60), 60 - GUTTER)] == ["since", "what", "next"]
+    assert [placed.spec.key for placed in lay_out(columns(80), 80 - GUTTER)] == [
+        "since",
+        "what",
+        "does",
+        "next",
+    ]

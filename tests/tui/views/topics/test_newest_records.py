@@ -1,0 +1,54 @@
+"""The newest records below the topics: read where the cursor rests, masked, and never pressed for."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AuthorizationError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.records.reading import newest
+from ktui.tui.views.topics import last_writes
+from ktui.tui.views.topics.newest_records import PERIOD_S
+from tests.tui.builders import small
+from tests.tui.harness import console
+from tests.tui.scripted_tail import record
+
+MASKS = (MaskRule("orders", ".card"),)
+CLUSTER = type("Cluster", (), {"pool": None})()
+
+
+@pytest.fixture
+def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    names: list[str] = []
+
+    async def read(_: object, topic: Topic, before: object) -> newest.RecentRecords:
+        names.append(topic.name)
+        if topic.name == "payments":
+            raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic payments")
+        return newest.RecentRecords((record(7, b"c42", b'{"card":"4711-0815","status":"paid"}'),), left_out=2)
+
+    monkeypatch.setattr(newest, "fetch_recent_records", read)
+    monkeypatch.setattr(last_writes.LastWriteReader, "poll", lambda *_: None)
+    return names
+
+
+@pytest.mark.parametrize("size", [(80, 24), (160, 45)])
+async def test_only_the_topic_where_the_cursor_rests_is_read(asked: list[str], size: tuple[int, int]) -> None:
+    async with console(small(), size=size, cluster=CLUSTER, mask_rules=MASKS) as ui:
+        await ui.press("3")
+        for _ in range(2):
+            await ui.pass_time(0.4)
+            await ui.press("down")
+        await ui.pass_time(1)
+        await ui.until(lambda: "c42" in ui.text)
+        assert asked == ["orders"]
+        assert "from 4 of 6 partitions" in ui.text
+        assert "card" in ui.text
+        assert "4711" not in ui.text
+        await ui.press("down")
+        assert "c42" not in ui.text
+        await ui.pass_time(1)
+        await ui.until(lambda: "unavailable: " in ui.text)
+        await ui.pass_time(2 * PERIOD_S)
+        assert asked == ["orders", "payments"], "a refusal is not asked for again"

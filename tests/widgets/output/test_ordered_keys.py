@@ -1,0 +1,117 @@
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from typing import ClassVar
+
+import pytest
+from textual import events, on
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.pilot import Pilot
+
+from ktui.widgets.bars.filter_bar import FilterBar
+from ktui.widgets.forms.confirm import ConfirmName
+from ktui.widgets.forms.push_button import PushButton
+from ktui.widgets.output.ordered_keys import OrderedKeysApp
+from tests.support.patience import PATIENCE_S
+
+SLOW_S = 2.5
+
+
+class SlowDialog(ConfirmName):
+    """As on a machine that is busy."""
+
+    async def on_mount(self) -> None:
+        await asyncio.sleep(SLOW_S)
+
+
+class OpeningApp(OrderedKeysApp[None]):
+    """Opens its line with `o`; every other letter that is not typed is noted."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("o", "open"),
+        Binding("a,b", "note"),
+        Binding("d", "ask"),
+    ]
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.bar = FilterBar()
+        self.noted = 0
+        self.kept: list[str] = []
+        self.is_held = False
+        self.answers: list[bool | None] = []
+
+    def compose(self) -> ComposeResult:
+        yield PushButton("Focused")
+        yield self.bar
+
+    def holds_keys(self) -> bool:
+        return self.is_held
+
+    def action_open(self) -> None:
+        self.bar.open()
+
+    def action_ask(self) -> None:
+        self.push_screen(SlowDialog("Change it", (), expected="yes"), self.answers.append)
+
+    def action_note(self) -> None:
+        self.noted += 1
+
+    @on(FilterBar.FilterClosed)
+    def closed(self, event: FilterBar.FilterClosed) -> None:
+        self.kept.append(event.bar.text)
+
+    def put(self, *keys: str) -> None:
+        for key in keys:
+            self.post_message(events.Key(key, key if len(key) == 1 else None))
+
+
+async def until(pilot: Pilot[None], condition: Callable[[], bool]) -> None:
+    async with asyncio.timeout(PATIENCE_S):
+        while not condition():
+            await pilot.pause()
+
+
+async def test_letters_go_where_the_key_before_them_led() -> None:
+    app = OpeningApp()
+    async with app.run_test() as pilot:
+        app.put("a", "o", "a", "b", "o", "enter", "b")
+        await until(pilot, lambda: app.noted == 2)
+        assert app.kept == ["abo"]
+
+
+async def test_enter_that_was_typed_before_the_console_was_there_is_enter() -> None:
+    app = OpeningApp()
+    async with app.run_test() as pilot:
+        app.put("o", "a", "ctrl+j")
+        await until(pilot, lambda: app.kept == ["a"])
+
+
+async def test_keys_are_held_while_something_is_about_to_open() -> None:
+    app = OpeningApp()
+    async with app.run_test() as pilot:
+        app.is_held = True
+        app.put("a", "b")
+        await pilot.pause()
+        assert app.noted == 0
+        app.is_held = False
+        await until(pilot, lambda: app.noted == 2)
+
+
+async def test_letters_typed_while_a_dialog_is_slow_to_open_come_to_it_in_their_order() -> None:
+    app = OpeningApp()
+    async with app.run_test() as pilot:
+        app.put("d", "y", "e", "s", "enter", "b")
+        await until(pilot, lambda: app.noted == 1)
+        assert app.answers == [True]
+
+
+@pytest.mark.thorough
+async def test_letters_wait_for_a_dialog_that_no_key_opened() -> None:
+    app = OpeningApp()
+    async with app.run_test() as pilot:
+        app.action_ask()
+        app.put("y", "e", "s", "enter")
+        await until(pilot, lambda: app.answers == [True])

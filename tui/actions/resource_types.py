@@ -1,0 +1,60 @@
+"""The registry of resource types.
+
+Each type is declared in its own module. No other code in this package or in the application refers to a type by
+name.
+"""
+
+from __future__ import annotations
+
+from importlib import import_module
+from typing import TYPE_CHECKING, Final
+
+from ktui.tui.actions.command import Command
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.selection import Resource
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.state_publisher import ClusterState
+
+FILES: Final[tuple[str, ...]] = import_module("ktui.tui.resources").FILES
+KINDS: Final[tuple[ResourceType, ...]] = tuple(
+    import_module(f"ktui.tui.resources.{name}").RESOURCE_TYPE for name in FILES
+)
+_BY_NAME: Final = {kind.name: kind for kind in KINDS}
+
+
+def resource_type_of(thing: Resource | None) -> ResourceType | None:
+    """Return the type of a resource, or None if there is no resource."""
+    return None if thing is None else _BY_NAME[thing.kind]
+
+
+def resolve_command(command: Command, thing: Resource | None, listed: str = "") -> Command:
+    """Return the version of a generic command for the selected resource, or the command itself if there is none.
+
+    For example, `delete` resolves to `delete-group` on a group. `listed` names the resource type to use when a
+    list is empty.
+    """
+    kind = resource_type_of(thing) or _BY_NAME.get(listed)
+    return command if kind is None else kind.specialized_command(command.name) or command
+
+
+def resource_at(place: Location | None, picture: ClusterState) -> Resource | None:
+    """Return the resource that a location shows, or None if the location is not a resource's detail screen."""
+    for kind in KINDS:
+        if (
+            place is not None
+            and kind.at is not None
+            and place.screen == kind.page
+            and place.subject is not None
+        ):
+            return kind.at(str(place.subject), picture)
+    return None
+
+
+def troubleshooting_commands(thing: Resource | None) -> frozenset[str]:
+    """Return the names of the commands to suggest when this resource has a problem."""
+    kind = resource_type_of(thing)
+    return (
+        frozenset() if kind is None else frozenset(command.name for command in kind.commands if command.helps)
+    )

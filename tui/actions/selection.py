@@ -1,0 +1,105 @@
+"""The selection that a command applies to: the marked rows, or else the row under the cursor."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import field
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
+
+from ktui.aliases import method_aliases
+from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.tui.actions.page_stack import Location
+
+
+class Resource:
+    """The base class for a resource that commands can act on, such as the group under the cursor."""
+
+    __slots__ = ()
+    kind: ClassVar[str]
+    """The name of the resource type."""
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        """Return the values that this resource supplies to a change, keyed by field name."""
+        raise NotImplementedError
+
+    @property
+    def text(self) -> str:
+        """Return the label for this resource in a form's title."""
+        return ", ".join(str(value) for value in self.values.values())
+
+    @property
+    def offered(self) -> Mapping[str, str]:
+        """Return the initial text of a change form's inputs, keyed by field name."""
+        return {}
+
+
+ResourceT = TypeVar("ResourceT", bound=Resource)
+
+
+@method_aliases(one="resource_as")
+@frozen
+class Selection:
+    """The topics, partitions or other resource that a command applies to.
+
+    The selection is empty if the view shows nothing that can be changed.
+    """
+
+    topics: tuple[str, ...] = ()
+    partitions: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
+    setting: str | None = None
+    """The config key under the cursor."""
+    thing: Resource | None = None
+    """The selected broker, group or other resource that has its own type."""
+    listed: str = ""
+    """The resource type that the view lists, set even if the list is empty."""
+    is_marked: bool = False
+
+    @property
+    def topic(self) -> str | None:
+        """Return the first selected topic, or None."""
+        return self.topics[0] if self.topics else None
+
+    def resource_as(self, kind: type[ResourceT]) -> ResourceT | None:
+        """Return the selected resource if it is an instance of `kind`, or None otherwise."""
+        return self.thing if isinstance(self.thing, kind) else None
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        """Return the values that the selection supplies to a change, keyed by field name."""
+        resource_values = {} if self.thing is None else self.thing.values
+        return {"topic": self.topic, "topics": self.topics, "partitions": self.partitions, **resource_values}
+
+
+@method_aliases(
+    chosen="current_selection",
+    leads="location_for_command",
+    picture="cluster_state",
+    topic_here="current_topic",
+)
+class SelectionSource(Protocol):
+    """The interface through which commands query a view for its selection and cluster state."""
+
+    @property
+    def cluster_state(self) -> ClusterState:
+        """Return the cluster state that the view displays."""
+
+    def current_selection(self) -> Selection:
+        """Return the current selection."""
+
+    def current_topic(self) -> str | None:
+        """Return the selected or displayed topic, or None."""
+
+    def location_for_command(self, command: str) -> Location | None:
+        """Return the location that a command opens from this view, or None if the view defines none."""
+
+
+def group_by_topic(keys: Iterable[tuple[str, int]]) -> dict[str, tuple[int, ...]]:
+    """Group (topic, partition) pairs into sorted partition indexes per topic."""
+    grouped: dict[str, list[int]] = {}
+    for topic, index in sorted(keys):
+        grouped.setdefault(topic, []).append(index)
+    return {topic: tuple(indexes) for topic, indexes in grouped.items()}

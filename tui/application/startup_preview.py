@@ -1,0 +1,128 @@
+"""A preview of the cluster, drawn with raw escape codes while the console is still loading.
+
+Importing Textual and the screens takes two thirds of startup, so this module does not import Textual. The
+preview uses the same layout as the console that replaces it.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.tui.cells.rates import IN_TABLES, RateRenderer
+from ktui.tui.problems.verdict import health_verdict
+from ktui.tui.text.header import HeaderContext, age_line, header_segments
+from ktui.tui.tty import terminal
+from ktui.tui.tty.charset import Charset
+from ktui.tui.tty.splash import draw
+from ktui.tui.views.topics.rows import (
+    GREATEST_FIRST,
+    TopicColumnWidths,
+    TopicRowContext,
+    TopicRows,
+    columns,
+    default_sort_column,
+    initial_topic_index,
+    title,
+)
+from ktui.widgets.lines.segments import arrange
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.escapes import to_ansi
+
+MIN_TERMINAL_SIZE: Final = (60, 15)
+"""The minimum number of columns and lines that the console needs."""
+TOP: Final = 2
+"""The number of lines above a view: the header and the tab bar."""
+BOTTOM: Final = 1
+SCROLLBAR: Final = 1
+
+
+class StartupPreview:
+    """A renderer that draws the header and topic list once, before Textual has loaded."""
+
+    def __init__(
+        self, surroundings: HeaderContext, size: tuple[int, int], *, has_topics: bool, has_colours: bool
+    ) -> None:
+        """Set up the preview. `has_topics` means that the console opens on the topic list, so the list is drawn
+        below the header.
+        """
+        self._surroundings = surroundings
+        self._columns, self._rows = size
+        self._has_topics = has_topics
+        self._has_colours = has_colours
+        self._is_drawn = False
+
+    def take(self, picture: ClusterState) -> None:
+        """Draw the first cluster state that has both topics and brokers. This runs on the feed's thread."""
+        is_complete = picture.snapshot.is_loaded and picture.snapshot.brokers_loaded
+        if is_complete and not self._is_drawn:
+            self._is_drawn = True
+            draw(self._render_ansi(picture))
+
+    def _render_ansi(self, picture: ClusterState) -> str:
+        """Render the preview as text with ANSI positioning and color codes."""
+        return "".join(
+            f"\x1b[{number};1H{to_ansi(line, has_colours=self._has_colours)}\x1b[K"
+            for number, line in enumerate(self._preview_lines(picture), 1)
+        )
+
+    def _preview_lines(self, picture: ClusterState) -> Iterator[Line]:
+        """Yield the header line and, if enabled, the topic list."""
+        snapshot = picture.snapshot
+        surroundings = replace(
+            self._surroundings, verdict=health_verdict(snapshot, picture.problems, now=snapshot.taken_at)
+        )
+        yield arrange(header_segments(snapshot, surroundings), self._columns)
+        if self._has_topics:
+            yield ()
+            yield from self._topic_lines(picture)
+
+    def _topic_lines(self, picture: ClusterState) -> Iterator[Line]:
+        """Yield the title, the column headers and as many topic rows as fit in the terminal."""
+        topics, width = picture.snapshot.topics, self._columns - SCROLLBAR
+        spark_width = IN_TABLES.at(self._columns)
+        look = replace(
+            TopicRowContext.from_snapshot(picture.snapshot, picture.problems),
+            rates=RateRenderer(spark_width=spark_width),
+        )
+        rows, column = TopicRows(initial_topic_index(topics), look), default_sort_column(topics)
+        placed = lay_out(
+            columns(spark_width, TopicColumnWidths.from_snapshot(picture.snapshot)), width - GUTTER
+        )
+        yield title(rows.count, len(topics) if rows.count == len(topics) else None)
+        yield (header_line(placed, (column, column in GREATEST_FIRST)),)
+        for number in range(min(rows.count, self._rows - TOP - BOTTOM - 2)):
+            row = rows.row(number)
+            runs = row_runs(row, placed, width, is_selected=not number)
+            yield tuple(TextRun(run.text, row.tone) if run.tone is Tone.NORMAL else run for run in runs)
+
+
+def create_startup_preview(
+    target: ConnectionConfig, name: str, charset: Charset, *, is_locked: bool, has_topics: bool
+) -> StartupPreview | None:
+    """Create the startup preview for this terminal.
+
+    Return None in a browser, or if the terminal is too small or cannot display Unicode symbols.
+    """
+    try:
+        size = os.get_terminal_size(2)
+    except OSError:
+        return None
+    is_large_enough = size.columns >= MIN_TERMINAL_SIZE[0] and size.lines >= MIN_TERMINAL_SIZE[1]
+    if terminal.is_served() or charset is not Charset.UNICODE or not is_large_enough:
+        return None
+    surroundings = HeaderContext(
+        name,
+        target.environment,
+        target.color,
+        target.is_read_only,
+        is_locked,
+        age=age_line(0.0, period_s=1.0),
+    )
+    return StartupPreview(surroundings, size, has_topics=has_topics, has_colours=not terminal.has_no_colour())

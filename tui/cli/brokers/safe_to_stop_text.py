@@ -1,0 +1,119 @@
+"""Formats the result of `ktui broker safe-to-stop` as text or JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import islice
+from typing import Any, Final
+
+from ktui.adapters.restarts.judge import combine_verdicts
+from ktui.adapters.restarts.model import NodeRole, StopAssessment, StopVerdict, UnsafeReason
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stop_reasons import describe_stop_reason, format_nodes, unverified_list
+
+MAX_PARTITIONS_SHOWN: Final = 20
+_NOUNS: Final = {
+    NodeRole.BROKER: "broker",
+    NodeRole.CONTROLLER: "controller",
+    NodeRole.BOTH: "broker and controller",
+}
+
+
+def verdict_lines(judgement: StopAssessment) -> Iterator[str]:
+    """Yield a verdict for each node, or one for all nodes together, followed by its blockers and warnings."""
+    if judgement.are_together and len(judgement.verdicts) > 1:
+        subject = format_nodes([verdict.id for verdict in judgement.verdicts], _common_noun(judgement))
+        yield f"{subject} together: {judgement.answer}"
+        yield from _reason_lines(combine_verdicts(judgement))
+        return
+    for verdict in judgement.verdicts:
+        yield f"{_node_name(verdict)}: {_format_answer(verdict)}"
+        yield from _reason_lines(verdict)
+
+
+def _common_noun(judgement: StopAssessment) -> str:
+    """Return "broker" or "controller" if all nodes have only that role, or else "node"."""
+    roles = {verdict.role for verdict in judgement.verdicts}
+    return _NOUNS[roles.pop()] if roles in ({NodeRole.BROKER}, {NodeRole.CONTROLLER}) else "node"
+
+
+def _reason_lines(verdict: StopVerdict) -> Iterator[str]:
+    """Yield the lines for a verdict's blockers, warnings and unverified preconditions."""
+    for reason in verdict.blocks:
+        yield from _format_reason(reason, is_warning=False)
+    for reason in verdict.warnings:
+        yield from _format_reason(reason, is_warning=True)
+    if unverified := unverified_list(verdict):
+        yield f"  {unverified}"
+
+
+def waiting_reason(judgement: StopAssessment) -> str:
+    """Describe the first blocker, without its countdown, so that the text changes only when the blocker does."""
+    verdict = next(verdict for verdict in judgement.verdicts if not verdict.may_stop)
+    return f"{_node_name(verdict)}: {describe_stop_reason(replace(verdict.blocks[0], ready_in_s=None))}"
+
+
+def verdicts_document(judgement: StopAssessment) -> dict[str, Any]:
+    """Return the JSON representation of the verdicts. Scripts rely on its fields."""
+    return {
+        "may_stop": judgement.may_stop,
+        "answer": str(judgement.answer),
+        "nodes": [
+            {
+                "id": verdict.id,
+                "role": str(verdict.role),
+                "may_stop": verdict.may_stop,
+                "answer": str(verdict.answer),
+                "preconditions": {str(name): str(status) for name, status in verdict.preconditions.items()},
+                "unverified": [str(name) for name in verdict.unverified],
+                "blocks": _reason_documents(verdict.blocks),
+                "warnings": _reason_documents(verdict.warnings),
+                "leaders": verdict.leaders,
+                "is_away": verdict.is_away,
+                "is_active_controller": verdict.is_active,
+            }
+            for verdict in judgement.verdicts
+        ],
+    }
+
+
+def _reason_documents(reasons: Sequence[UnsafeReason]) -> list[dict[str, Any]]:
+    """Return the JSON representation of each blocker or warning."""
+    return [
+        {
+            "kind": str(reason.kind),
+            "total": reason.total,
+            "partitions": [f"{topic}-{index}" for topic, index in reason.partitions],
+            "waits_for": list(reason.waits_for),
+            "ready_in_s": None if reason.ready_in_s is None else round(reason.ready_in_s, 1),
+            "not_known": None if reason.unseen is None else str(reason.unseen),
+            "detail": reason.detail,
+        }
+        for reason in reasons
+    ]
+
+
+def _node_name(verdict: StopVerdict) -> str:
+    """Return the node's role and ID, such as "broker 2"."""
+    return f"{_NOUNS[verdict.role]} {verdict.id}"
+
+
+def _format_answer(verdict: StopVerdict) -> str:
+    """Return the verdict's answer as text, with a remark if the node is already down or is the active controller."""
+    if verdict.may_stop and verdict.is_away:
+        return "yes, it is already down"
+    if verdict.may_stop and verdict.is_active and verdict.role is NodeRole.BROKER:
+        return "yes, but stop it last because it is the active controller"
+    if verdict.may_stop and verdict.is_active:
+        return "yes, but stop it after the other controllers because it is the active controller"
+    return str(verdict.answer)
+
+
+def _format_reason(reason: UnsafeReason, *, is_warning: bool) -> Iterator[str]:
+    """Yield the description of a blocker or warning, followed by the affected partitions if there are several."""
+    yield f"  {describe_stop_reason(reason, is_warning=is_warning)}"
+    if reason.total > 1:
+        names = [safe(f"{topic}-{index}") for topic, index in islice(reason.partitions, MAX_PARTITIONS_SHOWN)]
+        more = f" and {reason.total - len(names):,} more" if reason.total > len(names) else ""
+        yield f"    {', '.join(names)}{more}"

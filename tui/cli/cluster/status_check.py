@@ -1,0 +1,161 @@
+"""Runs one health check for `ktui status` and derives the exit code."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Collection
+from typing import TYPE_CHECKING, NamedTuple
+
+from ktui.tui.cli.exits import ExitCode
+
+if TYPE_CHECKING:
+    from ktui.adapters.client.connections.config import ConnectionConfig
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.adapters.groups.snapshot import GroupsSnapshot
+    from ktui.adapters.live.oneshot import OpenCluster
+    from ktui.adapters.live.problem_detector import ProblemDetector
+    from ktui.adapters.problems.model import Problem
+    from ktui.adapters.problems.tracker import ProblemsSnapshot
+    from ktui.tui.cli.cluster.status_connectors import ConnectorReport, ConnectorTimesCache
+
+
+class StatusReport(NamedTuple):
+    """The result of one health check of a cluster."""
+
+    snapshot: ClusterSnapshot
+    connectors: ConnectorReport | None
+    groups: GroupsSnapshot
+    wrong: ProblemsSnapshot
+    """The problems that the check found."""
+
+    def code(self, *, is_strict: bool) -> ExitCode:
+        """Return the exit code for this report. With `is_strict`, any critical problem counts as unhealthy."""
+        if unreachable_listeners(self.wrong) is not None:
+            return ExitCode.NO_CONNECTION
+        codes = {health_exit_code(self.snapshot, self.wrong)}
+        if self.connectors is not None and self.connectors.reason is not None:
+            codes.add(ExitCode.NO_CONNECTION)
+        return worst_code(codes | ({_strict_exit_code(self.wrong, self.groups)} if is_strict else set()))
+
+
+async def check_status(
+    target: ConnectionConfig,
+    cluster: OpenCluster,
+    watch: ProblemDetector,
+    dated: ConnectorTimesCache,
+    groups_s: float | None,
+) -> StatusReport:
+    """Check the cluster, its connectors and optionally its groups, and return the report.
+
+    `watch` and `dated` carry state from one check to the next. Raises the same errors as
+    `OpenCluster.snapshot`.
+    """
+    from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED
+    from ktui.adapters.groups.snapshot import EMPTY_GROUPS
+
+    connectors_task = None if not target.connect else asyncio.create_task(_fetch_connectors(target))
+    snapshot = await cluster.with_reachability(await cluster.snapshot())
+    if snapshot.listener_fault is None:
+        snapshot = await cluster.with_internal_topics(snapshot)
+    connector_report = (
+        None
+        if connectors_task is None
+        else await _add_cluster_details(await connectors_task, cluster, snapshot, dated)
+    )
+    connectors = CONNECT_NOT_CONFIGURED if connector_report is None else connector_report.view
+    groups = EMPTY_GROUPS if groups_s is None else await _check_groups(cluster, snapshot, groups_s)
+    return StatusReport(
+        snapshot, connector_report, groups, watch.check(snapshot, groups, connectors, now=time.time())
+    )
+
+
+async def _fetch_connectors(target: ConnectionConfig) -> ConnectorReport:
+    """Fetch the connector report, importing the connector code only when it is needed."""
+    from ktui.tui.cli.cluster.status_connectors import fetch_connector_report
+
+    return await fetch_connector_report(target)
+
+
+async def _check_groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float) -> GroupsSnapshot:
+    """Check the consumer groups, importing the group code only when it is needed."""
+    from ktui.tui.cli.cluster.status_groups import check_groups
+
+    return await check_groups(cluster, snapshot, seconds)
+
+
+async def _add_cluster_details(
+    report: ConnectorReport, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: ConnectorTimesCache
+) -> ConnectorReport:
+    """Add departed workers and failure times to the connector report, importing that code only when it is needed."""
+    from ktui.tui.cli.cluster.status_connectors import add_cluster_details
+
+    return await add_cluster_details(report, cluster, snapshot, dated)
+
+
+def _strict_exit_code(problems: ProblemsSnapshot, groups: GroupsSnapshot) -> ExitCode:
+    """Return the exit code for `--strict`: UNHEALTHY for any critical problem.
+
+    If a broker does not respond, its groups may be stuck, so the code is NO_CONNECTION. Missing permission to
+    see some groups does not count.
+    """
+    from ktui.adapters.groups.jobs import JobKind
+
+    if problems.has_red:
+        return ExitCode.UNHEALTHY
+    unanswered = frozenset(JobKind)
+    return (
+        ExitCode.NO_CONNECTION if any(fault.what in unanswered for fault in groups.faults) else ExitCode.DONE
+    )
+
+
+def worst_code(codes: Collection[ExitCode]) -> ExitCode:
+    """Return the most serious exit code. A cluster that is known to be unhealthy outranks an unknown state."""
+    return ExitCode.UNHEALTHY if ExitCode.UNHEALTHY in codes else max(codes)
+
+
+def health_exit_code(snapshot: ClusterSnapshot, wrong: ProblemsSnapshot | None = None) -> ExitCode:
+    """Return the exit code without `--strict`. An incomplete snapshot can only prove that the cluster is unhealthy.
+
+    `wrong` is the list of problems that is printed, so problems that the profile ignores do not count.
+    """
+    from ktui.adapters.live.problem_detector import ProblemDetector
+    from ktui.adapters.problems.model import ProblemKind
+
+    if wrong is None:
+        wrong = ProblemDetector().check(snapshot, now=snapshot.taken_at)
+    if unreachable_listeners(wrong) is not None or wrong.of(ProblemKind.CLUSTER_MISMATCH):
+        return ExitCode.NO_CONNECTION
+    if any(map(_fails_health_check, wrong.problems)) or _is_controller_unreported(snapshot):
+        return ExitCode.UNHEALTHY
+    return ExitCode.NO_CONNECTION if snapshot.is_partial or snapshot.is_unanswered else ExitCode.DONE
+
+
+def unreachable_listeners(wrong: ProblemsSnapshot) -> Problem | None:
+    """Return the problem raised when no broker is reachable at its advertised address, or None if it is absent."""
+    from ktui.adapters.problems.model import SuggestedAction
+
+    return next(
+        (problem for problem in wrong.problems if problem.next is SuggestedAction.CHECK_LISTENERS), None
+    )
+
+
+def _fails_health_check(problem: Problem) -> bool:
+    """Return whether the problem has a documented exit code of 1. A missing broker without replicas is only a note."""
+    from ktui.adapters.problems.model import ProblemKind
+
+    fatal = (
+        ProblemKind.CLUSTER_UNREACHABLE,
+        ProblemKind.NO_CONTROLLER,
+        ProblemKind.BROKER_MISSING,
+        ProblemKind.CONNECTOR_FAILED,
+        ProblemKind.TASK_FAILED,
+    )
+    stops_clients = problem.effect.offline > 0 or problem.effect.refuse_writes > 0
+    return problem.affects_health and (problem.kind in fatal or stops_clients)
+
+
+def _is_controller_unreported(snapshot: ClusterSnapshot) -> bool:
+    """Return whether there is neither a controller nor a reason for that, such as a missing permission."""
+    is_unreported = snapshot.controller is None and snapshot.controller_reason is None
+    return is_unreported and not snapshot.has_no_controller and not snapshot.is_partial

@@ -1,0 +1,197 @@
+"""Runs `ktui produce` as a single guarded and audited change that is fed by standard input.
+
+Records are read line by line, without blocking the event loop.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+from collections.abc import AsyncIterator, Callable
+from dataclasses import field, replace
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.operations.produce import Produce, ProduceProgress
+from ktui.adapters.changes.plan import ChangeOutcome
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.encoding.topic_encoders import (
+    TopicEncoders,
+    fetch_latest_encoders,
+    load_file_encoders,
+)
+from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, LineParser
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.schemas.subjects import call_registry
+from ktui.frozen import frozen
+from ktui.tui.cli.changes.run_change import report_lost
+from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error
+from ktui.tui.cli.printing import print_change_result
+from ktui.tui.cli.records.registry_options import RegistryOptions
+from ktui.tui.text.sanitise import safe
+
+_CHUNK_BYTES: Final = 1 << 18
+_SIGNAL_GRACE_S: Final = 0.001
+_LINES_PER_YIELD: Final = 500
+"""The number of lines to parse before yielding to the event loop."""
+
+
+@frozen
+class InputRecords:
+    """A single-use async iterable of the records in a stream of lines.
+
+    It yields None whenever no more input is available yet. Only one chunk is read ahead, which applies
+    backpressure to the writer.
+    """
+
+    lines: LineParser
+    read: Callable[[int], bytes] = field(default=partial(os.read, 0))
+    tally: ProduceProgress = field(default_factory=ProduceProgress)
+    """The produce tally. Its record size limit bounds how much of a line is buffered."""
+
+    async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
+        line_number, buffer = 1, bytearray()
+        next_chunk = self._start_read()
+        while True:
+            if not next_chunk.done():
+                yield None
+            chunk = await next_chunk
+            if isinstance(chunk, Exception):
+                raise ConfigError(f"cannot read standard input: {chunk}") from chunk
+            if not chunk:
+                # Ctrl-C also ends the command that feeds the pipe. Let the loop handle the signal first, or the
+                # input would look complete and a truncated last line would be written.
+                await asyncio.sleep(_SIGNAL_GRACE_S)
+                break
+            next_chunk = self._start_read()
+            first, *others = chunk.split(b"\n")
+            buffer += first
+            self._check_length(buffer, line_number)
+            for start in others:
+                record = self.lines.parse_line(bytes(buffer), line_number)
+                if record is not None:
+                    yield record
+                line_number += 1
+                buffer = bytearray(start)
+                if line_number % _LINES_PER_YIELD == 0:
+                    await asyncio.sleep(0)
+        record = self.lines.parse_line(bytes(buffer), line_number) if buffer else None
+        if record is not None:
+            yield record
+
+    def _check_length(self, buffer: bytearray, line_number: int) -> None:
+        """Raise an error if the buffered line is already too long to become a record."""
+        limit = self.tally.limit
+        longest = (
+            MAX_LINE_BYTES
+            if limit is None
+            else min(MAX_LINE_BYTES, self.lines.max_line_bytes(limit.uncompressed_bytes))
+        )
+        if len(buffer) <= longest:
+            return
+        if limit is None or longest == MAX_LINE_BYTES:
+            raise ConfigError(f"line {line_number} is longer than {longest:,} bytes")
+        raise limit.too_large_error(line_number, f"a line of more than {longest:,} bytes")
+
+    def _start_read(self) -> asyncio.Future[bytes | Exception]:
+        """Start reading the next chunk in a thread, and return a future for the data or the error."""
+        return daemon_thread.start(partial(self.read, _CHUNK_BYTES), "standard input")
+
+
+async def produce_lines(
+    target: ConnectionConfig,
+    topic: str,
+    lines: LineParser,
+    *,
+    largest_record: int,
+    as_json: bool,
+    by: RegistryOptions | None = None,
+) -> int:
+    """Produce the lines from standard input, print where they were written and return the exit code.
+
+    Records are encoded with schemas if `by` names a registry or the profile has schema files.
+    """
+    if by is not None or target.schema_files:
+        lines = replace(lines, encoders=await call_registry(partial(_load_encoders, target, topic, by)))
+    async with open_cluster(target, for_change=True) as cluster:
+        await cluster.wait_until_reachable()
+        tally = ProduceProgress()
+        records = InputRecords(lines, tally=tally)
+        change = Produce(topic, records, tally, largest_record=largest_record)
+        plan = await cluster.operator.plan(change)
+        for warning in plan.warnings:
+            print_error(f"note: {safe(warning)}")
+        try:
+            outcome = await cluster.operator.apply(plan, report=report_lost)
+        except (AdapterError, asyncio.CancelledError):
+            if as_json and tally.records:
+                _print_json_summary(topic, tally)
+            raise
+    return _report_result(topic, outcome, tally, as_json=as_json)
+
+
+def _load_encoders(
+    target: ConnectionConfig, topic: str, registry: RegistryOptions | None
+) -> TopicEncoders | None:
+    """Return the topic's encoders from the given registry, or else from the profile's schema files."""
+    if registry is None:
+        return load_file_encoders(target.schema_files, topic)
+    return fetch_latest_encoders(
+        RegistryClient(registry.url, target.timeout_s, target.via, target.trust(registry.url)),
+        topic,
+        registry.message,
+        in_headers=registry.names_in_headers,
+        key_subject=registry.key_subject,
+        value_subject=registry.value_subject,
+    )
+
+
+def _report_result(topic: str, outcome: ChangeOutcome, tally: ProduceProgress, *, as_json: bool) -> int:
+    """Print the outcome of producing, as text or JSON, and return the exit code."""
+    if as_json:
+        _print_json_summary(topic, tally)
+    elif outcome.is_done:
+        print_change_result(f"{safe(outcome.sentence)}{_describe_offsets(tally)}")
+    if not outcome.is_done:
+        print_error(safe(outcome.sentence))
+    for note in outcome.notes:
+        print_error(f"note: {safe(note)}")
+    return ExitCode.DONE if tally.stopped_by is None else exit_code_for(tally.stopped_by)
+
+
+def _describe_offsets(tally: ProduceProgress) -> str:
+    """Return a sentence with the offsets that were written, or an empty string unless exactly one partition was
+    written.
+    """
+    descriptions = [
+        f"partition {index}, "
+        + (
+            f"offset {written.first}"
+            if written.first == written.last
+            else f"offsets {written.first} to {written.last}"
+        )
+        for index, written in sorted(tally.landed.items())
+        if written.first is not None and written.last is not None
+    ]
+    return f" {descriptions[0][:1].upper()}{descriptions[0][1:]}." if len(descriptions) == 1 else ""
+
+
+def _print_json_summary(topic: str, tally: ProduceProgress) -> None:
+    print_change_result(json.dumps(_summary_document(topic, tally)))
+
+
+def _summary_document(topic: str, tally: ProduceProgress) -> dict[str, object]:
+    """Return the JSON summary of the record counts and offsets that were written to each partition."""
+    return {
+        "topic": topic,
+        "records": tally.records,
+        "partitions": [
+            {"partition": index, "records": written.records, "first": written.first, "last": written.last}
+            for index, written in sorted(tally.landed.items())
+        ],
+    }

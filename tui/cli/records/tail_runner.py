@@ -1,0 +1,286 @@
+"""Runs `ktui tail`, writing records to standard output as fast as it accepts them and a summary to standard error.
+
+A long search reports its progress: first an estimate of its size, then how much has been read.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import shutil
+import sys
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager, suppress
+from datetime import UTC
+from functools import partial
+from typing import TYPE_CHECKING, Final, Protocol
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.records.filters.hints import syntax_hint
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.reading.start import TailedCluster, stream_tail
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.topics import is_multi_topic, split_topic_list
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import Since
+from ktui.aliases import method_aliases
+from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note, write_error
+from ktui.tui.cli.output import AsyncStdout
+from ktui.tui.cli.records import tail_json, tail_text
+from ktui.tui.exports import record_json
+from ktui.tui.lists.search_messages import (
+    describe_search_estimate,
+    describe_search_progress,
+    describe_topic_matches,
+)
+
+if TYPE_CHECKING:
+    from ktui.adapters.records.decoding.decoder import Decoder
+
+_POLL_INTERVAL_S: Final = 0.5
+_RECORDS_PER_WRITE: Final = 500
+"""The number of records to format and write before yielding to the event loop."""
+_FLUSH_TIMEOUT_S: Final = 1.0
+
+
+class ActiveTail(Protocol):
+    """A running tail or multi-topic search."""
+
+    @property
+    def state(self) -> TailContext:
+        """Return the tail's mutable state."""
+
+    @property
+    def view(self) -> TailSnapshot:
+        """Return the tail's latest snapshot."""
+
+
+@method_aliases(of="track", out_of_the_way="hidden", tell="update")
+class SearchProgress:
+    """A progress display for long searches on standard error. The line that updates in place appears only on a
+    terminal.
+    """
+
+    def __init__(self, *, is_wanted: bool) -> None:
+        self._is_enabled = is_wanted
+        self._is_long = False
+        self._is_hidden = False
+        self._line_length = 0
+
+    @asynccontextmanager
+    async def track(self, reading: ActiveTail) -> AsyncIterator[None]:
+        """Show the progress of the tail while the block runs."""
+        poll_task = asyncio.create_task(self._poll(reading))
+        try:
+            yield
+        finally:
+            poll_task.cancel()
+            self._overwrite_line("")
+
+    @contextmanager
+    def hidden(self) -> Iterator[None]:
+        """Hide the progress line while the block prints records, which may go to the same terminal."""
+        self._overwrite_line("")
+        self._is_hidden = True
+        try:
+            yield
+        finally:
+            self._is_hidden = False
+
+    async def _poll(self, reading: ActiveTail) -> None:
+        """Update the display periodically, if it is enabled."""
+        while self._is_enabled:
+            await asyncio.sleep(_POLL_INTERVAL_S)
+            self.update(reading.view)
+
+    def update(self, view: TailSnapshot) -> None:
+        """Update the display from a snapshot. Without a filter nothing is shown, because the records themselves
+        show progress.
+        """
+        if self._is_hidden or view.spec.filter.matches_all:
+            return
+        if not self._is_long and (estimate_text := describe_search_estimate(view)) is not None:
+            self._is_long = True
+            print_note(f"{estimate_text}; press ctrl+c to stop")
+        if self._is_long and sys.stderr.isatty():
+            progress_text = describe_search_progress(view)
+            self._overwrite_line(
+                "" if progress_text is None else f"{progress_text}, {view.counts.matched:,} found"
+            )
+
+    def _overwrite_line(self, text: str) -> None:
+        """Replace the progress line with the text. An empty text clears the line."""
+        text = text[: shutil.get_terminal_size().columns - 1]
+        if text or self._line_length:
+            write_error(f"\r{text:<{self._line_length}}\r")
+        self._line_length = len(text)
+
+
+async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool, key_form: TextForm) -> int:
+    """Print records until the tail ends, is interrupted or standard output is closed, and return the exit code."""
+    if not as_json:
+        for note in time_range_notes(spec):
+            print_error(f"note: {note}")
+    brokers, is_search = create_broker_lookup(target), is_multi_topic(spec.topic)
+    engine: ActiveTail | None = None
+    output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
+    decoder = _create_decoder(target, spec.topic)
+    progress = SearchProgress(is_wanted=not as_json)
+    printer = _RecordPrinter(
+        output, _record_formatter(decoder, columns, as_json=as_json, key_form=key_form), decoder
+    )
+    try:
+        await brokers.find_once()
+        async with _open_tail(brokers, spec) as (engine, records), progress.track(engine):
+            stdout_closed = asyncio.create_task(output.wait_closed())  # also detected while no records arrive
+            stdout_closed.add_done_callback(lambda _: records.close())
+            async for batch in records:
+                _set_topic_width(columns, engine)
+                with progress.hidden():
+                    await printer.print(batch)
+            if stdout_closed.done() and engine.view.stopped is None and engine.state.error is None:
+                return ExitCode.DONE
+            stdout_closed.cancel()
+    except asyncio.CancelledError:
+        if engine is not None:
+            if is_search:
+                _set_topic_width(columns, engine)
+                await printer.print_remaining(records)
+            records.dropped = engine.state.matched - printer.begun
+            _print_summary(engine, StopReason.INTERRUPT, as_json=as_json)
+        raise
+    finally:
+        await brokers.close()
+    return _finish(engine, as_json=as_json)
+
+
+def _open_tail(
+    cluster: TailedCluster, spec: TailSpec
+) -> AbstractAsyncContextManager[tuple[ActiveTail, RecordQueue]]:
+    """Return a context manager that runs a tail of one topic, or a search of several, and provides its record queue."""
+    if not is_multi_topic(spec.topic):
+        return stream_tail(cluster, spec)
+    from ktui.adapters.records.search.start import open_search
+
+    return open_search(cluster, spec)
+
+
+def _set_topic_width(columns: tail_text.MultiTopicColumns | None, engine: ActiveTail) -> None:
+    """Size the topic column to the longest topic name, once. The topics are known before the first record arrives."""
+    if columns is not None and not columns.topic_width:
+        columns.topic_width = max((len(topic.spec.topic) for topic in engine.state.view().topics), default=0)
+
+
+def time_range_notes(spec: TailSpec) -> Iterator[str]:
+    """Yield a note for each time in the options, showing how it was interpreted and in which time zone."""
+    if isinstance(spec.start, Since):
+        yield f"reading from {spec.start}"
+    if spec.filter.since is not None:
+        yield f"showing records at or after {format_timestamp_ms(spec.filter.since, UTC)}"
+    if spec.filter.until is not None:
+        yield f"showing records before {format_timestamp_ms(spec.filter.until, UTC)}"
+
+
+def _finish(engine: ActiveTail, *, as_json: bool) -> int:
+    """Print the summary and return the exit code. Raises the tail's error if it failed before reading anything."""
+    error, stopped = engine.state.error, engine.view.stopped or StopReason.END
+    if error is not None and not (engine.view.counts.seen or engine.view.topics):
+        raise error
+    if error is not None and as_json:
+        print_error(str(error))
+    _print_summary(engine, stopped, as_json=as_json)
+    if error is not None:
+        return exit_code_for(error)
+    return ExitCode.REFUSED if stopped is StopReason.DELETED else ExitCode.DONE
+
+
+def _record_formatter(
+    decoder: Decoder | None, columns: tail_text.MultiTopicColumns | None, *, as_json: bool, key_form: TextForm
+) -> Callable[[Record], str]:
+    """Return the function that formats a record as a line of text or JSON."""
+    if as_json:
+        return partial(record_json.record_line, decoder=decoder)
+    width = shutil.get_terminal_size().columns if sys.stdout.isatty() else None
+    return partial(tail_text.record_line, width=width, decoder=decoder, key_form=key_form, between=columns)
+
+
+def _create_decoder(target: ConnectionConfig, topic: str) -> Decoder | None:
+    """Create the record decoder, or return None if there are no schemas, masks or internal topics to decode."""
+    has_schemas = bool(target.schema_registry or target.schema_files)
+    if not (target.mask_rules or has_schemas or _may_be_internal(topic)):
+        return None
+    from ktui.adapters.dead_letters.masks import DeadLetterMasks
+    from ktui.adapters.records.decoding.decoder import Decoder
+    from ktui.adapters.records.decoding.schemas import create_schema_registry
+
+    url = target.schema_registry
+    registry = create_schema_registry(url, target.via, target.trust(url), target.schema_files)
+    return Decoder(registry, DeadLetterMasks(target.mask_rules))
+
+
+def _may_be_internal(topics: str) -> bool:
+    """Return whether the topic names or patterns could select one of Kafka's internal topics."""
+    return (
+        any(pattern.startswith("_") for pattern in split_topic_list(topics))
+        if is_multi_topic(topics)
+        else is_internal_name(topics)
+    )
+
+
+class _RecordPrinter:
+    """A printer that writes records to standard output. A slow reader delays the records, but not an interrupt."""
+
+    def __init__(self, output: AsyncStdout, line: Callable[[Record], str], decoder: Decoder | None) -> None:
+        self._output = output
+        self._format_record = line
+        self._decoder = decoder
+        self._is_printing = False
+        self.begun = 0
+        """The number of records passed to standard output. After an interrupt, any later matches count as dropped."""
+
+    async def print(self, records: Sequence[Record]) -> None:
+        """Decode, format and write the records in batches."""
+        self._is_printing = True
+        if self._decoder is not None:
+            await self._decoder.prepare(records)
+        for start in range(0, len(records), _RECORDS_PER_WRITE):
+            batch = records[start : start + _RECORDS_PER_WRITE]
+            data = "".join(map(self._format_record, batch)).encode("utf-8", "surrogateescape")
+            self.begun += len(batch)
+            await self._output.write_bytes(data)
+        self._is_printing = False
+
+    async def print_remaining(self, records: RecordQueue) -> None:
+        """After an interrupt, print the matches that were waiting for slower topics.
+
+        Nothing is printed if a batch was cut short, because the output would then have a gap.
+        """
+        if self._is_printing:
+            return
+        with suppress(TimeoutError, BrokenPipeError):
+            async with asyncio.timeout(_FLUSH_TIMEOUT_S):
+                async for batch in records:
+                    await self.print(batch)
+
+
+def _print_summary(engine: ActiveTail, stopped: StopReason, *, as_json: bool) -> None:
+    """Print the tail's notes and summary to standard error, as text or JSON."""
+    view = engine.state.view()
+    if as_json:
+        write_error(json.dumps(tail_json.summary_document(view, stopped)) + "\n")
+        return
+    for note in view.notes:
+        print_error(note)
+    has_no_matches = view.counts.seen and not view.counts.matched
+    filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
+    if filter_hint is not None:
+        print_error(f"note: {filter_hint}")
+    if (found := describe_topic_matches(view)) is not None:
+        print_error(found)
+    print_error(tail_text.tail_summary(view, stopped))

@@ -1,0 +1,173 @@
+"""The immutable summary of one cluster that the cluster list shows, and the functions that derive its health."""
+
+from __future__ import annotations
+
+from dataclasses import field, replace
+from enum import IntEnum
+from typing import Final
+
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.watching.day import HealthHistory, HealthPeriod, HealthState
+from ktui.frozen import frozen
+
+GROUP_PROBLEM_KINDS: Final = (
+    ProblemKind.GROUP_STUCK,
+    ProblemKind.GROUP_LOSING_RECORDS,
+    ProblemKind.GROUP_BEHIND,
+    ProblemKind.OPEN_TRANSACTION,
+)
+NEEDS_LOGIN: Final = "authentication required"
+INITIAL_POLL_S: Final = 15.0
+"""The longest time for which a cluster that has started to respond is polled as often as in a console."""
+GROUP_WARMUP_S: Final = 180.0
+"""The time after which the list knows as much about groups as `ktui watch`. A stuck group takes a minute or two
+to detect.
+"""
+
+
+class ClusterHealth(IntEnum):
+    """The overall health of a cluster, in the order of the list: worst first."""
+
+    RED = 0
+    AMBER = 1
+    SILENT = 2
+    """The cluster does not respond or rejects authentication, so its current state is unknown."""
+    BAD_PROFILE = 3
+    NEEDS_LOGIN = 4
+    CONNECTING = 5
+    PARTLY_KNOWN = 6
+    """No problems were found, but some checks were not possible."""
+    WELL = 7
+
+
+HISTORY_STATES: Final = {
+    ClusterHealth.RED: HealthState.RED,
+    ClusterHealth.AMBER: HealthState.AMBER,
+    ClusterHealth.SILENT: HealthState.BLIND,
+    ClusterHealth.PARTLY_KNOWN: HealthState.PARTLY_KNOWN,
+    ClusterHealth.WELL: HealthState.WELL,
+}
+"""The state that the 24-hour history stores for each health value."""
+
+
+@frozen
+class ClusterSummary:
+    """The health, latest state and history of one cluster, as shown in the cluster list."""
+
+    name: str
+    health: ClusterHealth = ClusterHealth.CONNECTING
+    environment: str | None = None
+    guard: str = ""
+    """A label for the cluster's write protection, such as `read-only`."""
+    picture: ClusterState = field(default_factory=ClusterState)
+    """The last known cluster state. It is current only if `is_answering` is set."""
+    problems: ProblemsSnapshot = field(default_factory=lambda: ClusterState().problems)
+    """The cluster's problems, with the snoozed ones marked."""
+    is_answering: bool = False
+    trouble: str = ""
+    """A short label for why the cluster cannot be checked, such as `not responding`."""
+    reason: str = ""
+    """The full explanation of `trouble`."""
+    day: HealthHistory = field(default_factory=HealthHistory)
+    """The health history that this process has observed."""
+    watcher: HealthHistory = field(default_factory=HealthHistory)
+    """The health history that `ktui watch` has recorded."""
+    told: HealthPeriod | None = None
+    """A problem that `ktui watch` reports and that this process cannot see, or not yet."""
+    hour: tuple[float | None, ...] = ()
+    """The messages per second for each minute of the last hour, oldest first."""
+
+    @property
+    def worst(self) -> Problem | None:
+        """Return the worst problem, or None if there is none or the cluster is not responding."""
+        return self.problems.worst if self.is_answering else None
+
+    @property
+    def needs_attention(self) -> bool:
+        """Return whether the cluster's health is critical or warning."""
+        return self.health <= ClusterHealth.AMBER
+
+
+def health_from_problems(problems: ProblemsSnapshot) -> ClusterHealth:
+    """Return the health of a responding cluster, given its problems."""
+    if problems.worst is not None:
+        return ClusterHealth.RED if problems.worst.severity is Severity.RED else ClusterHealth.AMBER
+    return ClusterHealth.PARTLY_KNOWN if problems.not_known else ClusterHealth.WELL
+
+
+def merge_watcher_history(glance: ClusterSummary, watcher: HealthHistory, now: float) -> ClusterSummary:
+    """Add the `ktui watch` history to a summary, and adopt its problem if that is worse than this process can
+    see yet.
+    """
+    glance, reported = replace(glance, watcher=watcher), watcher.current(now)
+    if (
+        reported is None
+        or reported.state not in (HealthState.RED, HealthState.AMBER)
+        or reported.key in glance.problems.by_key
+    ):
+        return glance
+    if glance.is_answering:
+        observed = glance.day.stretches
+        outage_ends = [stretch.until for stretch in observed if stretch.state is HealthState.BLIND]
+        is_early = not observed or now - max(outage_ends, default=observed[0].since) < GROUP_WARMUP_S
+        knows_more = is_early and (reported.key or "").partition(":")[0] in GROUP_PROBLEM_KINDS
+    else:
+        knows_more = glance.health is not ClusterHealth.SILENT
+    health = ClusterHealth.RED if reported.state is HealthState.RED else ClusterHealth.AMBER
+    return replace(glance, health=health, told=reported) if knows_more and health < glance.health else glance
+
+
+def health_since(glance: ClusterSummary, now: float) -> tuple[float | None, bool]:
+    """Return when the current health state began, or None, and whether it may have begun earlier.
+
+    The time comes from the best source: the problem itself or one of the two histories.
+    """
+    if glance.told is not None:
+        return state_began_at(glance.watcher, now, glance.told.state, glance.told.key) or (None, True)
+    worst, state = glance.worst, HISTORY_STATES.get(glance.health)
+    if worst is not None and not worst.is_at_least:
+        return worst.since, False
+    key = None if worst is None else worst.key
+    candidates = [] if worst is None or worst.since is None else [(worst.since, True)]
+    candidates += filter(None, (state_began_at(day, now, state, key) for day in (glance.day, glance.watcher)))
+    if worst is None and state is HealthState.WELL:
+        # Either history may contain a problem that the other missed.
+        recent = (stretch for day in (glance.day, glance.watcher) for stretch in day.stretches[-2:])
+        ended = max(
+            (stretch.until for stretch in recent if stretch.state in (HealthState.RED, HealthState.AMBER)),
+            default=0.0,
+        )
+        candidates = [
+            (since, is_lower_bound) if since >= ended else (ended, False)
+            for since, is_lower_bound in candidates
+        ]
+    return min(candidates, default=(None, True))
+
+
+def state_began_at(
+    day: HealthHistory, now: float, state: HealthState | None, key: str | None
+) -> tuple[float, bool] | None:
+    """Return when a history entered `state`, and whether the state may have begun earlier.
+
+    Return None if the history's current state or problem key is different. A problem may have been hidden by a
+    worse one, or may have existed while the first responses were still arriving.
+    """
+    last = day.current(now)
+    if last is None or last.state is not state or key not in (None, last.key):
+        return None
+    before = day.stretches[-2] if len(day.stretches) > 1 else None
+    if before is None or before.until < last.since:
+        return last.since, True
+    was_healthy = before.state is HealthState.WELL and before.until - before.since > INITIAL_POLL_S
+    return last.since, key is not None and not was_healthy
+
+
+def worst_first(glance: ClusterSummary) -> tuple[int, int, str]:
+    """Return a sort key that orders clusters by health, then by most unavailable partitions.
+
+    Ties are ordered by name, so that rows do not move around.
+    """
+    effect = None if glance.worst is None else glance.worst.effect
+    return glance.health, 0 if effect is None else -(effect.offline + effect.refuse_writes), glance.name

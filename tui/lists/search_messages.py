@@ -1,0 +1,100 @@
+"""Progress and result messages for record searches, shared by the CLI and the console."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Since, Start
+from ktui.tui.text.formats import age, counted, first_few, size_with_unit
+
+SINCE_WIDTH: Final = 7
+LONG_S: Final = 3.0
+"""The minimum remaining time for which a search's estimate is announced."""
+_MAX_NAMED_TOPICS: Final = 8
+_NEARLY_ALL: Final = 0.995
+
+
+def format_time_delta(before_ms: int, at_ms: int) -> str:
+    """Format the time between two records, such as `+12ms`, `+1.2s` or `+5m`.
+
+    The result is negative if the timestamps are out of order, and empty if either is missing.
+    """
+    if before_ms < 0 or at_ms < 0:
+        return ""
+    sign, span = "+" if at_ms >= before_ms else "-", abs(at_ms - before_ms)
+    if span < 1_000:
+        return f"{sign}{span}ms"
+    return f"{sign}{span // 100 / 10}s" if span < 60_000 else f"{sign}{age(span / 1000)}"[:SINCE_WIDTH]
+
+
+def describe_search_scope(view: TailSnapshot) -> str:
+    """Describe how many partitions and topics a search reads, such as `12 of 144 partitions in 12 topics`."""
+    topics = view.topics or (view,)
+    read, total = (
+        sum(len(topic.partitions_read) for topic in topics),
+        sum(len(topic.places) for topic in topics),
+    )
+    partitions = counted(total, "partition") if read == total else f"{read:,} of {total:,} partitions"
+    return f"{partitions} in {counted(len(topics), 'topic')}" if view.topics else partitions
+
+
+def describe_search_estimate(view: TailSnapshot) -> str | None:
+    """Describe the volume and remaining time of a long search, or return None if it is short or no estimate
+    exists yet.
+    """
+    progress = view.progress
+    if view.state is not TailState.READING or progress.bytes is None or (progress.seconds_left or 0) < LONG_S:
+        return None
+    volume = f"up to {counted(progress.total, 'record')} (about {size_with_unit(progress.bytes)})"
+    return f"{volume} to read in {describe_search_scope(view)}: about {age(progress.seconds_left or 0)} left"
+
+
+def describe_search_progress(view: TailSnapshot) -> str | None:
+    """Describe a search's progress, such as `41% read, 12s left`, or return None if it is not reading existing
+    records.
+    """
+    part, left = view.progress.part, view.progress.seconds_left
+    if view.state is not TailState.READING or part is None or part >= _NEARLY_ALL:
+        return None
+    return f"{part:.0%} read" if left is None else f"{part:.0%} read, {age(left)} left"
+
+
+def describe_topic_matches(view: TailSnapshot) -> str | None:
+    """Summarize which topics of a multi-topic search had matches, or return None if no summary applies.
+
+    A topic that was not fully searched is never reported as having no match.
+    """
+    if not view.topics or view.spec.filter.matches_all or view.stopped is StopReason.MAX:
+        return None
+    without = view.topics_without_matches
+    unmatched = [topic.spec.topic for topic in view.topics if not topic.counts.matched]
+    unknown = [name for name in unmatched if name not in without]
+    found = len(view.topics) - len(unmatched)
+    if not unmatched:
+        return f"Found in all {found} topics." if found > 1 else None
+    gap = f"in {first_few(without, _MAX_NAMED_TOPICS)}{_describe_searched_range(view.spec.start)}"
+    if not found and not unknown:
+        return f"Not found {gap}."
+    clauses = [f"Found in {found} of {counted(len(view.topics), 'topic')}"]
+    clauses += [f"not {gap}"] if without else []
+    clauses += [f"{first_few(unknown, _MAX_NAMED_TOPICS)} not fully searched"] if unknown else []
+    return f"{'; '.join(clauses)}."
+
+
+def _describe_searched_range(start: Start) -> str:
+    """Return a phrase for the range of records searched, or an empty string if the search began at the earliest
+    offset.
+
+    Older records were not read, so "not in payments" alone would claim too much.
+    """
+    match start:
+        case Earliest():
+            return ""
+        case Since():
+            return f" since {start}"
+        case Latest():
+            return " since the search began"
+        case LastRecords(count):
+            return f" among the last {counted(count, 'record')} of each partition"
+    return f" from offset {start}"

@@ -1,0 +1,54 @@
+"""The message shown when no problem is listed, which confirms health or names what is unknown."""
+
+from __future__ import annotations
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.tui.problems.descriptions import problem_title
+from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
+from ktui.tui.text.formats import counted, number
+from ktui.tui.text.verdict import NO_BROKER_RESPONDS, NO_VISIBLE_TOPICS_MESSAGE
+
+
+def no_problems_message(
+    snapshot: ClusterSnapshot, problems: ProblemsSnapshot = NOT_CHECKED, *, elect_key: str | None = "E"
+) -> str:
+    """Return the message for an empty problem list, noting anything that is unknown, still loading or snoozed.
+
+    `elect_key` is the user's key for electing leaders, or None in a replay.
+    """
+    if not snapshot.is_loaded:
+        return "Topics have not been loaded yet."
+    if snapshot.is_unanswered:
+        return NO_BROKER_RESPONDS
+    if snapshot.sees_no_topic:
+        return NO_VISIBLE_TOPICS_MESSAGE
+    health = snapshot.topics.health
+    if health.not_loaded:
+        return f"No problems found so far: {counted(health.not_loaded, 'partition')} not loaded yet."
+    topics = counted(len(snapshot.topics), "topic")
+    partitions = counted(snapshot.topics.partition_count, "partition")
+    replication = (
+        f"{number(health.without_replicas)} without a replica list"
+        if health.without_replicas
+        else "all in sync"
+    )
+    summary = (
+        f"{topics}, {partitions}, {replication}." if snapshot.topics else "the cluster has no topics yet."
+    )
+    if snoozed := snoozed_root_problems(problems):
+        more = f" and {number(len(snoozed) - 1)} more" if len(snoozed) > 1 else ""
+        missing = f" Unknown: {format_unknown_areas(problems)}." if problems.not_known else ""
+        return f"No active problems. Snoozed: {problem_title(snoozed[0])}{more}.{missing}"
+    if problems.not_known:
+        missing = format_unknown_areas(problems)
+        # The topic count is omitted so that the sentence fits in 80 columns.
+        rest = f"{partitions}, {replication}." if snapshot.topics else "The cluster has no topics yet."
+        return f"No problems found so far. Unknown: {missing}. {rest}"
+    if (non_preferred := health.not_preferred_leader) and not health.without_replicas:
+        description = counted(
+            non_preferred, "partition has a non-preferred leader", "partitions have non-preferred leaders"
+        )
+        advice = "" if elect_key is None else f" Press {elect_key} to elect."
+        return f"All in sync, but {description}.{advice}"
+    return f"No problems found: {summary}"

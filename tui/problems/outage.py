@@ -1,0 +1,188 @@
+"""Summaries of a cluster-wide outage, in which there is no controller or no broker responds."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, ControllerProbe, Mode
+from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
+from ktui.adapters.cluster.problems.controllers import (
+    check_controllers,
+    quorum_majority,
+    unresponsive_controllers,
+)
+from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
+from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
+from ktui.frozen import frozen
+from ktui.tui.problems.descriptions import next_step
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut, text_width
+
+LABEL_WIDTH: Final = 11
+INDENT: Final = 3
+_BLOCKED_WITHOUT_CONTROLLER: Final = (
+    (
+        "topic, config and user changes, reassignments and leader failover: "
+        "if a broker fails now, its partitions go offline"
+    ),
+    "topic and config changes, reassignments and leader failover",
+)
+_NO_ZOOKEEPER: Final = "ZooKeeper is not responding."
+_DO_NOT_STOP_BROKERS: Final = "Do not stop any broker: it would not rejoin."
+
+
+@frozen
+class OutageSummary:
+    """A summary of a cluster-wide outage: what still works, what is blocked and what to do next.
+
+    `goes_on`, `stands` and `next` each hold alternative wordings, longest first.
+    """
+
+    headline: str
+    goes_on: tuple[str, ...]
+    stands: tuple[str, ...]
+    next: tuple[str, ...]
+
+    def lines(self, width: int) -> tuple[Line, Line, Line]:
+        """Return the Working, Blocked and Next lines, each with the longest wording that fits the width."""
+        sections = (("Working", self.goes_on), ("Blocked", self.stands), ("Next", self.next))
+        first, second, third = (_labeled_line(label, texts, width) for label, texts in sections)
+        return first, second, third
+
+
+def _labeled_line(label: str, texts: tuple[str, ...], width: int) -> Line:
+    """Format a label with the first text that fits the width, or with the last text truncated."""
+    available = width - INDENT - LABEL_WIDTH
+    text = next((text for text in texts if text_width(text) <= available), texts[-1])
+    return (TextRun(f"{'':{INDENT}}{label:<{LABEL_WIDTH}}", Tone.TITLE), TextRun(cut(text, available)))
+
+
+def summarize_outage(snapshot: ClusterSnapshot, times: TimeFormatter) -> OutageSummary | None:
+    """Summarize the cluster-wide outage, or return None if there is a controller and brokers are responding."""
+    if (unreachable_problem := next(check_cluster_unreachable(snapshot), None)) is not None:
+        return _broker_outage(snapshot, unreachable_problem)
+    for problem in check_controllers(snapshot):
+        if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and not snapshot.brokers_loaded:
+            return _discovery_outage()
+        if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE:
+            return _controller_outage(_NO_ZOOKEEPER, problem, times, snapshot)
+        if problem.kind is ProblemKind.NO_CONTROLLER:
+            return _controller_outage(_no_controller_headline(snapshot), problem, times, snapshot)
+    return None
+
+
+def _controller_outage(
+    headline: str, problem: Problem, times: TimeFormatter, snapshot: ClusterSnapshot
+) -> OutageSummary:
+    """Build the summary for a cluster whose brokers still serve clients but that has lost its controller or
+    ZooKeeper.
+    """
+    leaders = (
+        "the current leaders" if problem.since is None else f"the leaders as of {times.clock(problem.since)}"
+    )
+    return OutageSummary(
+        headline,
+        (f"producing and consuming, with {leaders}",),
+        _BLOCKED_WITHOUT_CONTROLLER,
+        _recovery_advice(problem, snapshot),
+    )
+
+
+def _discovery_outage() -> OutageSummary:
+    """Build the summary for the case where ZooKeeper is down and the broker addresses therefore cannot be looked up."""
+    return OutageSummary(
+        _NO_ZOOKEEPER,
+        ("unknown: the broker addresses are stored in ZooKeeper",),
+        _BLOCKED_WITHOUT_CONTROLLER,
+        (
+            "start ZooKeeper, or run ktui with -b HOST:PORT to connect to a broker directly",
+            "start ZooKeeper",
+        ),
+    )
+
+
+def _no_controller_headline(snapshot: ClusterSnapshot) -> str:
+    """Explain why there is no active controller, based on how many controllers are responding."""
+    queried = snapshot.controllers
+    responding, needed = sum(1 for controller in queried if controller.answers), quorum_majority(len(queried))
+    if not queried:
+        return "No active controller."
+    if not responding and len(queried) == 1:
+        return "No active controller: the only controller is not responding."
+    if not responding:
+        return f"No active controller: none of the {len(queried)} controllers is reachable from this host."
+    status = f"{responding} of {len(queried)} controllers responding"
+    if responding < needed:
+        return f"The quorum has no majority: {status}, {needed} required."
+    return f"The quorum is electing a leader: {status}."
+
+
+def _recovery_advice(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, ...]:
+    """Return advice for restoring the controller or ZooKeeper, in several wordings, longest first."""
+    if problem.next is SuggestedAction.WAIT:
+        return (
+            "wait for the election. If it takes minutes, check the controller logs.",
+            "wait; if it takes minutes, check the controller logs",
+        )
+    if snapshot.mode is Mode.ZOOKEEPER and problem.kind is ProblemKind.NO_CONTROLLER:
+        return (
+            "wait for a broker to become the controller. If it takes minutes, check the broker logs.",
+            "wait; if it takes minutes, check the broker logs",
+        )
+    if problem.next is not SuggestedAction.START:
+        return (
+            f"check that the controllers are running. {_DO_NOT_STOP_BROKERS}",
+            "check that the controllers are running. Do not stop any broker.",
+        )
+    start = next_step(problem).words
+    is_choice = -(problem.effect.may_fail or 0) < len(problem.about.controllers)
+    if is_choice and len(problem.about.controllers) == 2:
+        start += " (either is enough)"
+    newest = (
+        _controller_with_newest_log(unresponsive_controllers(snapshot.controllers)) if is_choice else None
+    )
+    advice = f"{start}. Controller {newest} has the newest log. " if newest is not None else f"{start}. "
+    return (advice + _DO_NOT_STOP_BROKERS, f"{start}. {_DO_NOT_STOP_BROKERS}", start)
+
+
+def _controller_with_newest_log(unresponsive: list[ControllerProbe]) -> int | None:
+    """Return the ID of the controller whose log is known to be ahead of the others, or None if there is none."""
+    ends = {node.id: node.log_end for node in unresponsive if node.log_end is not None}
+    newest = [controller for controller, end in ends.items() if end == max(ends.values())]
+    return newest[0] if len(newest) == 1 < len(ends) else None
+
+
+def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary:
+    """Build the summary for a cluster in which no broker is reachable."""
+    if problem.next is SuggestedAction.CHECK_LISTENERS:
+        check = next_step(problem).words
+        return OutageSummary(
+            "No broker is reachable at its advertised address.",
+            ("metadata requests to the bootstrap address",),
+            ("producing and consuming from this machine",),
+            (f"{check}, or connect through a host in the cluster's network with --via ssh:HOST", check),
+        )
+    brokers = "the brokers" if problem.effect.count != 1 else "the broker"
+    return OutageSummary(
+        "No broker is responding.",
+        (_describe_control_plane(snapshot),),
+        ("producing, consuming and all other requests",),
+        (f"start {brokers}, or check the network connection to the cluster", f"start {brokers}"),
+    )
+
+
+def _describe_control_plane(snapshot: ClusterSnapshot) -> str:
+    """Describe whether ZooKeeper or the controllers still respond while no broker does."""
+    if snapshot.mode is Mode.ZOOKEEPER or (snapshot.quorum is None and not snapshot.controllers):
+        is_silent = any((fault.what, fault.where) == NO_ZOOKEEPER for fault in snapshot.faults)
+        is_responding = "zookeeper" in snapshot.sources and not is_silent
+        return "only ZooKeeper is responding" if is_responding else "nothing that ktui can reach"
+    if (quorum := snapshot.quorum) is not None:
+        voters = len(quorum.voters)
+        return f"the controllers: {voters - len(lagging_voters(snapshot))} of {voters} up, led by {quorum.leader_id}"
+    responding, total = (
+        sum(1 for controller in snapshot.controllers if controller.answers),
+        len(snapshot.controllers),
+    )
+    return f"{responding} of {total} controllers responding, but no quorum leader"

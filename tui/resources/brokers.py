@@ -1,0 +1,137 @@
+"""The screens, commands and required permissions for brokers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Any, Final
+
+from ktui.adapters.problems.model import ProblemKind
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, Selection, SelectionSource
+from ktui.tui.screen_names import ScreenName
+
+if TYPE_CHECKING:
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.tui.actions.required_permissions import DataAccess
+
+
+@frozen
+class SelectedBroker(Resource):
+    """The broker under the cursor or shown on the current screen."""
+
+    kind = "broker"
+    id: int
+    topic: str | None = None
+    """The topic of the partition under the cursor on the broker's screen."""
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        """Return the broker ID as the `broker` field of a change."""
+        return {"broker": self.id}
+
+
+def _complete_broker_id(snapshot: ClusterSnapshot, prefix: str) -> Iterator[str]:
+    """Return the broker IDs that start with the prefix."""
+    return (str(broker.id) for broker in snapshot.brokers if str(broker.id).startswith(prefix))
+
+
+def _parse_broker_id(text: str) -> int:
+    """Parse a broker ID. Raises ValueError unless the text consists of ASCII digits."""
+    if not (text.isascii() and text.isdigit()):
+        raise ValueError(text)
+    return int(text)
+
+
+def _safe_to_stop_location(view: SelectionSource) -> Location:
+    """Return the location of the safe-to-stop screen, for the selected broker if there is one."""
+    broker = view.current_selection().resource_as(SelectedBroker)
+    return Location(ScreenName.MAY_STOP, None if broker is None else broker.id)
+
+
+def _complete_broker_or_rack(snapshot: ClusterSnapshot, prefix: str) -> Iterator[str]:
+    """Yield the broker IDs and rack names that start with the prefix."""
+    yield from _complete_broker_id(snapshot, prefix)
+    racks = {broker.rack for broker in snapshot.brokers if broker.rack}
+    yield from (rack for rack in sorted(racks) if rack.startswith(prefix))
+
+
+BROKER: Final = Argument(
+    "ID", "a broker ID, for example 1", read=_parse_broker_id,
+    about=lambda text: Selection(thing=SelectedBroker(_parse_broker_id(text))), names=_complete_broker_id,
+)  # fmt: skip
+
+NODES: Final = Argument("[ID...|RACK]", names=_complete_broker_or_rack)
+
+
+def _read_access() -> tuple[DataAccess, ...]:
+    """Return the permissions required to view brokers, the quorum and broker configs."""
+    from ktui.tui.actions.required_permissions import (
+        CONFIGS_OF_CLUSTER,
+        DESCRIBE_CLUSTER,
+        SCREEN_NAMES_PERMISSION,
+        DataAccess,
+    )
+
+    return (
+        DataAccess("brokers and their state", (), "brokers", ("status", "doctor"),
+             without="no permission is required"),
+        DataAccess("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
+             ("status", "broker safe-to-stop"), without="shown as unknown, with the reason"),
+        DataAccess("broker configs", (CONFIGS_OF_CLUSTER,), "broker-settings", ("config get --broker",),
+             without=SCREEN_NAMES_PERMISSION),
+    )  # fmt: skip
+
+
+_PROBLEMS: Final = (
+    ProblemKind.CLUSTER_UNREACHABLE, ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED,
+    ProblemKind.LOG_DIRECTORY_FAILED, ProblemKind.DISK_FULL, ProblemKind.CERTIFICATE_ENDS,
+    ProblemKind.INTERNAL_TOPIC_MISSING, ProblemKind.CLUSTER_MISMATCH,
+)  # fmt: skip
+_QUORUM_PROBLEMS: Final = (
+    ProblemKind.NO_CONTROLLER, ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.CONTROLLER_MISSING,
+)  # fmt: skip
+_OPEN_BROKER: Final = CommandLocation("brokers", "Open a broker")
+
+RESOURCE_TYPE: Final = ResourceType(
+    "broker",
+    (
+        Screen("brokers", "brokers.view.BrokersView", "2", "list brokers, their state and disk usage",
+               ("brokers", "sizes"), tab=("Brokers", "Brokers"), problems=_PROBLEMS,
+               keywords="nodes, servers, hosts, disk, disk usage, disk space, disk full, storage, capacity, log dirs, "
+               "log directories, racks, fenced, broker down, broker config, listeners, leader skew, versions"),
+        Screen("quorum", "quorum.view.QuorumView", "9", "show the controller quorum", ("controller",),
+               words=("controllers",), tab=("Quorum", "Quor"), problems=_QUORUM_PROBLEMS,
+               keywords="active controller, kraft, raft, zookeeper, zk, ensemble, voters, observers, metadata quorum, "
+               "metadata log, epoch, migration"),
+        Screen("broker", "partitions.view.BrokerPartitionsView", "", "show the partitions on one broker",
+               ("brokers", "topics"),
+               argument=BROKER, under="brokers", keywords="describe broker, broker details"),
+        Screen("may-stop", "may_stop.view.MayStopView", "B", "check whether a broker is safe to stop",
+               ("brokers", "topics", "topic-settings", "controller"), title="safe to stop", short="safe to stop",
+               word="safe-to-stop", argument=NODES, in_replay=False, under="brokers", leads=_safe_to_stop_location,
+               keywords="rolling restart, rolling upgrade, restart broker, stop broker, shutdown, shut down, reboot, "
+               "maintenance, upgrade, patch, bounce, roll, ok to stop"),
+        Screen("broker-settings", "brokers.settings_view.BrokerSettingsView", "", "", ("broker-settings",),
+               short="configs", under="brokers"),
+    ),
+    (
+        Command("leaders-only", "l", "leaders only", "show only partitions this broker leads", HelpGroup.SHOWING,
+                words=("leaders-only",), is_local=True, where=_OPEN_BROKER),
+        Command("out-of-sync", "o", "out of sync", "show only this broker's out-of-sync replicas", HelpGroup.SHOWING,
+                words=("out-of-sync",), is_local=True, where=_OPEN_BROKER,
+                keywords="lagging replicas, replica lag, follower lag"),
+        Command("tell-me", "m", "notify", "ring when the next broker is safe to stop", HelpGroup.SHOWING,
+                words=("notify",), is_local=True, in_replay=False, where=CommandLocation("may-stop"), keywords="bell, "
+                "beep"),
+        Command("unregister", "", "unregister broker", "unregister a removed broker (KRaft)", HelpGroup.CHANGING,
+                words=("unregister",), argument=BROKER, operation="unregister-broker", is_local=True,
+                where=CommandLocation("brokers", "Select a stopped broker"),
+                keywords="decommission node, remove broker, deregister, retire broker"),
+    ),
+    _read_access,
+    page=ScreenName.BROKER,
+)  # fmt: skip

@@ -1,0 +1,43 @@
+"""The cluster-wide screens: overview, problems and events."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.resources.topics import TOPICS_FILTER
+
+if TYPE_CHECKING:
+    from ktui.tui.actions.required_permissions import DataAccess
+
+
+def _read_access() -> tuple[DataAccess, ...]:
+    """Return the permission required to follow the live metadata log."""
+    from ktui.tui.actions.required_permissions import FOLLOW_LOG, DataAccess
+
+    return (
+        DataAccess("the live metadata log (`--live-log`)", (FOLLOW_LOG,), "live-log",
+             without="the controllers deny access, and ktui polls the brokers instead"),
+    )  # fmt: skip
+
+
+RESOURCE_TYPE: Final = ResourceType(
+    "cluster",
+    (
+        Screen("overview", "overview.view.OverviewView", "1", "show cluster health and throughput",
+               ("brokers", "topics", "controller"), tab=("Overview", "Overv"),
+               keywords="home, dashboard, summary, status, health, cluster health, cluster info, cluster id, pulse"),
+        Screen("problems", "problems.view.ProblemsView", "5", "list current problems, most severe first",
+               ("topics", "topic-settings", "sizes", "moves"), words=("urp",), argument=TOPICS_FILTER,
+               tab=("Problems", "Prob"),
+               keywords="alerts, issues, errors, warnings, incidents, unhealthy, outage, under-replicated partitions, "
+               "under-replicated, underreplicated, offline, offline partitions, unavailable, under min isr, "
+               "at min isr, txn, transactions, open transactions, hanging transactions, certificate expiry"),
+        Screen("events", "events.view.EventsView", "7", "list broker, leader and ISR changes", ("topics",),
+               argument=TOPICS_FILTER, tab=("Events", "Events"),
+               keywords="timeline, log, activity, what happened, leader changes, isr shrink, isr expand, flapping, "
+               "unclean election, failover"),
+    ),
+    seen=_read_access,
+)  # fmt: skip

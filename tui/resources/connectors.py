@@ -1,0 +1,141 @@
+"""The screens, commands and required permissions for Kafka Connect connectors."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Final
+
+from ktui.adapters.problems.model import ProblemKind
+from ktui.frozen import frozen
+from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, SelectionSource
+from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.screen_names import ScreenName
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.tui.actions.required_permissions import DataAccess
+
+CONNECTOR: Final = Argument("CONNECTOR", "a connector name")
+
+
+@frozen
+class SelectedConnector(Resource):
+    """The connector under the cursor or shown on the current screen."""
+
+    kind = "connector"
+    name: str
+    connect: str | None = None
+    """The URL of the Connect cluster that reported the connector."""
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        """Return the connector name as the `connector` field of a change."""
+        return {"connector": self.name}
+
+
+def related_location(view: SelectionSource) -> Location | None:
+    """Return the location of the selected connector's group, or of the connectors for the selected group or topic.
+
+    Return None if there is no related resource.
+    """
+    chosen, topic, connectors = (
+        view.current_selection(),
+        view.current_topic(),
+        view.cluster_state.connectors.by_name,
+    )
+    if (connector := chosen.resource_as(SelectedConnector)) is not None:
+        identity = connector.name, connector.connect
+        found = next(
+            (
+                candidate
+                for candidate in connectors.values()
+                if (candidate.name, candidate.connect) == identity
+            ),
+            None,
+        )
+        return None if found is None or found.group is None else Location(ScreenName.GROUP, found.group)
+    if (group := chosen.resource_as(SelectedGroup)) is not None:
+        names = [candidate.key for candidate in connectors.values() if candidate.group == group.name]
+    else:
+        names = (
+            []
+            if topic is None
+            else [candidate.key for candidate in connectors.values() if candidate.uses_topic(topic)]
+        )
+    if len(names) > 1:
+        return Location(ScreenName.CONNECTORS, topic)
+    return Location(ScreenName.CONNECTOR, names[0]) if names else None
+
+
+def _find_connector(key: str, picture: ClusterState) -> SelectedConnector | None:
+    """Return the connector with this key as a selectable resource, or None if it is unknown."""
+    found = picture.connectors.by_name.get(key)
+    return None if found is None else SelectedConnector(found.name, found.connect)
+
+
+def _is_connect_configured(picture: ClusterState) -> bool:
+    """Return whether a Connect worker address was configured for this cluster state."""
+    return picture.connectors.is_configured
+
+
+def _read_access() -> tuple[DataAccess, ...]:
+    """Return the access requirements for viewing connectors."""
+    from ktui.tui.actions.required_permissions import DataAccess
+
+    return (
+        DataAccess("Kafka Connect connectors", (), "connectors",
+             ("connector list", "connector describe", "connector offsets", "connector validate"),
+             without="no Kafka permission is required, but the Connect worker may require credentials. Without Read "
+             "on the status topic, the time of the last state change is unknown. Without Describe on the workers' "
+             "group, connectors on a dead worker appear to be running for a few minutes"),
+    )  # fmt: skip
+
+
+_SELECT: Final = CommandLocation("connectors", "Select a connector")
+
+
+def _connector_command(
+    name: str, help_text: str, *, stands_for: str = "", keywords: str = "", where: CommandLocation = _SELECT
+) -> Command:
+    """Create a change command for the selected connector. The operation and dialog function are derived from `name`."""
+    return Command(name, "", name.replace("-", " "), help_text, HelpGroup.CHANGING, words=(name,), operation=name,
+                   opens=f"views.connectors.changes.{name.partition('-')[0]}", stands_for=stands_for, is_local=True,
+                   where=where, keywords=keywords)  # fmt: skip
+
+
+RESOURCE_TYPE: Final = ResourceType(
+    "connector",
+    (
+        Screen("connectors", "connectors.view.ConnectorListView", "0", "list connectors and failed tasks",
+               ("connectors",), argument=FILTER, tab=("Connectors", "Conn"),
+               problems=(ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED),
+               is_useful=_is_connect_configured, is_recorded=_is_connect_configured,
+               keywords="kafka connect, connect, tasks, failed tasks, workers, sinks, sources, debezium, mirrormaker"),
+        Screen("connector", "connectors.connector_view.ConnectorView", "",
+               "show a connector's tasks, errors and offsets", ("connectors",), argument=CONNECTOR, under="connectors",
+               is_recorded=_is_connect_configured, keywords="describe connector, stack trace, connector offsets"),
+    ),
+    (
+        Command("connected", "C", "connector", "go to the related connector or group", HelpGroup.MOVING,
+                words=("related",), leads=related_location, where=CommandLocation("connectors", "Select a sink "
+                "connector")),
+        replace(_connector_command("restart-connector", "restart a failed connector or its tasks"),
+                keys="A", words=("restart-connector", "restart"), helps=True, skips_plan=True),
+        replace(_connector_command("pause-connector", "pause the selected connector"), skips_plan=True),
+        replace(_connector_command("resume-connector", "resume the selected connector"), skips_plan=True),
+        _connector_command("stop-connector", "stop the connector and shut down its tasks"),
+        _connector_command("edit-connector", "edit the connector's config", stands_for="edit-config",
+                           keywords="connector config, reconfigure connector"),
+        _connector_command("create-connector", "create a connector", where=CommandLocation("connectors"),
+                           keywords="deploy connector"),
+        _connector_command("delete-connector", "delete the selected connector", stands_for="delete"),
+    ),
+    _read_access,
+    page=ScreenName.CONNECTOR,
+    at=_find_connector,
+)  # fmt: skip

@@ -1,0 +1,130 @@
+"""The screens, commands and required permissions for consumer groups."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import field
+from typing import TYPE_CHECKING, Any, Final
+
+from ktui.adapters.problems.model import ProblemKind
+from ktui.frozen import frozen
+from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, Selection, SelectionSource
+from ktui.tui.screen_names import ScreenName
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.state_publisher import ClusterState
+    from ktui.tui.actions.required_permissions import DataAccess
+
+
+@frozen
+class SelectedGroup(Resource):
+    """The group under the cursor or shown on the current screen."""
+
+    kind = "group"
+    name: str
+    record: str = field(default="", compare=False)
+    """A short description of the record at which the group is stuck."""
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        """Return the group name as the `group` field of a change."""
+        return {"group": self.name}
+
+    @property
+    def text(self) -> str:
+        """Return the group name, with the record at which it is stuck if that is known."""
+        return f"{self.name}, at {self.record}" if self.record else self.name
+
+
+GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(thing=SelectedGroup(name)))
+
+
+def _diagnosis_location(view: SelectionSource) -> Location | None:
+    """Return the location of the lag diagnosis for the selected group, or else the view's own target."""
+    group = view.current_selection().resource_as(SelectedGroup)
+    return view.location_for_command("why-here") if group is None else Location(ScreenName.WHY, group.name)
+
+
+def _group_resource(name: str, picture: ClusterState) -> SelectedGroup:
+    """Return the named group as a selectable resource, without checking that it exists."""
+    del picture
+    return SelectedGroup(name)
+
+
+def _has_group_data(picture: ClusterState) -> bool:
+    """Return whether the cluster state contains consumer group data."""
+    return picture.groups.revision > 0
+
+
+def _read_access() -> tuple[DataAccess, ...]:
+    """Return the permissions required to view groups, their lag, its causes and their history."""
+    from ktui.tui.actions.required_permissions import (
+        DESCRIBE_CLUSTER,
+        DESCRIBE_GROUP,
+        DESCRIBE_TOPIC,
+        READ_TOPIC,
+        SCREEN_NAMES_PERMISSION,
+        DataAccess,
+    )
+
+    return (
+        DataAccess("consumer groups", (DESCRIBE_GROUP,), "groups", ("group list",),
+             without="the group is missing from the list", instead=DESCRIBE_CLUSTER),
+        DataAccess("a group's members and lag", (DESCRIBE_GROUP, DESCRIBE_TOPIC), "lag", ("group describe",),
+             without=f"{SCREEN_NAMES_PERMISSION}. Without Read on Topic, time lag is `?` until ktui has observed the "
+             "partition for long enough"),
+        DataAccess("the causes of consumer lag", (DESCRIBE_GROUP, READ_TOPIC), "causes", ("group why",),
+             without="the diagnosis lists what is unknown. Without Read on `__consumer_offsets`, it takes longer"),
+        DataAccess("group history, from `__consumer_offsets`", (READ_TOPIC,), "past", ("group history",),
+             without=SCREEN_NAMES_PERMISSION),
+    )  # fmt: skip
+
+
+_PROBLEMS: Final = (
+    ProblemKind.GROUP_LOSING_RECORDS, ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND, ProblemKind.OPEN_TRANSACTION,
+)  # fmt: skip
+_SELECT: Final = CommandLocation("groups", "Select a consumer group")
+
+RESOURCE_TYPE: Final = ResourceType(
+    "group",
+    (
+        Screen("groups", "groups.view.GroupListView", "6", "list consumer groups and their lag", ("groups",),
+               words=("lag",), argument=FILTER, tab=("Groups", "Groups"), problems=_PROBLEMS,
+               is_recorded=_has_group_data,
+               keywords="consumer lag, consumer groups, consumers, cg, backlog, time lag, lagging, behind, offsets, "
+               "share groups, streams groups, subscribers"),
+        Screen("group", "groups.group_view.GroupView", "", "show a group's offsets, lag and members", ("lag",),
+               argument=GROUP, under="groups", is_recorded=_has_group_data,
+               keywords="describe group, describe consumer group, members, committed offsets, partition assignment, "
+               "coordinator"),
+        Screen("why", "causes.view.CausesView", "", "diagnose the lag of a group by name", ("causes",),
+               title="lag causes", short="lag causes", argument=GROUP, in_replay=False, under="groups"),
+        Screen("group-history", "group_history.view.GroupHistoryView", "", "show a group's past lag and rebalances",
+               ("past",), title="group history", short="history", argument=GROUP, in_replay=False, under="groups",
+               keywords="rebalances, consumer rebalance, rebalance storm, lag history, lag chart"),
+    ),
+    (
+        Command("why-here", "W", "diagnose lag", "find out why the group is lagging", HelpGroup.MOVING,
+                words=("diagnose",), leads=_diagnosis_location, helps=True, is_local=True, in_replay=False,
+                where=_SELECT,
+                keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause"),
+        Command("reset-offsets", "R", "reset offsets", "reset the group's offsets", HelpGroup.CHANGING,
+                words=("reset-offsets", "reset"), argument=GROUP, operation="reset-offsets",
+                opens="views.groups.changes.prompt_reset_offsets", is_local=True, where=_SELECT,
+                keywords="set offsets, reset consumer group, rewind, skip record, shift offsets, fast forward, "
+                "reprocess, reconsume, to earliest, to latest, to datetime, import offsets"),
+        Command("delete-group", "", "delete group", "delete the group and its offsets", HelpGroup.CHANGING,
+                words=("delete-group",), argument=GROUP, operation="delete-group", stands_for="delete",
+                is_local=True, where=_SELECT, keywords="delete consumer group"),
+        Command("delete-offsets", "D", "delete offsets", "delete the group's offsets for one topic", HelpGroup.CHANGING,
+                words=("delete-offsets",), operation="delete-group-offsets", is_local=True, needs_selection=True,
+                where=CommandLocation("groups", "Open a consumer group and select a topic"), keywords="unsubscribe"),
+    ),
+    _read_access,
+    page=ScreenName.GROUP,
+    at=_group_resource,
+)  # fmt: skip

@@ -1,0 +1,64 @@
+"""The screens, commands and required permissions for partitions, leader elections and reassignments."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.resources.topics import TOPICS_FILTER
+
+if TYPE_CHECKING:
+    from ktui.tui.actions.required_permissions import DataAccess
+
+
+def _read_access() -> tuple[DataAccess, ...]:
+    """Return the permissions required to view partition reassignments."""
+    from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
+
+    return (
+        DataAccess("partition reassignments", (DESCRIBE_CLUSTER,), "moves", ("partition reassignments",),
+             without=SCREEN_NAMES_PERMISSION),
+    )  # fmt: skip
+
+
+_PROBLEMS: Final = (
+    ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_MIN_ISR, ProblemKind.UNDER_REPLICATED, ProblemKind.MOVE_STUCK,
+    ProblemKind.THROTTLE_LEFT,
+)  # fmt: skip
+_SELECT: Final = CommandLocation("partitions", "Select or mark partitions")
+
+RESOURCE_TYPE: Final = ResourceType(
+    "partition",
+    (
+        Screen("partitions", "partitions.view.PartitionsView", "4", "list partitions with their leader and ISR",
+               ("topics",), argument=TOPICS_FILTER, tab=("Partitions", "Part"), problems=_PROBLEMS,
+               keywords="isr, in-sync replicas, replicas, leaders, followers, replica assignment, elr, shards"),
+        Screen("moves", "reassignments.view.ReassignmentsView", "", "show the progress of reassignments", ("moves",),
+               title="reassignments", word="reassignments", in_replay=False, under="partitions",
+               keywords="reassignment status, reassignment progress, throttle, replication throttle"),
+    ),
+    (
+        Command("elect", "E", "elect leaders", "elect preferred leaders", HelpGroup.CHANGING,
+                words=("elect",), operation="elect-leaders", opens="views.partitions.changes.elect", is_local=True,
+                where=_SELECT,
+                keywords="leader election, preferred leader election, preferred replica election, ple, "
+                "rebalance leaders, balance leadership, leader imbalance"),
+        Command("move", "M", "reassign", "move replicas or change replication factor", HelpGroup.CHANGING,
+                words=("reassign", "move"), operation="reassign", opens="views.partitions.changes.move",
+                is_local=True, where=_SELECT,
+                keywords="reassign partitions, replication factor, rf, increase replication factor, add replicas, "
+                "move partitions, rebalance partitions, drain, drain broker, evacuate broker, decommission, "
+                "decommission broker, migrate partitions"),
+        Command("cancel-move", "X", "cancel", "cancel the selected reassignments", HelpGroup.CHANGING,
+                words=("cancel-reassignment",), operation="cancel-reassignment", is_local=True, needs_selection=True,
+                where=CommandLocation("moves", "Select a reassignment"), keywords="abort reassignment, "
+                "stop reassignment"),
+        Command("clear-throttle", "T", "clear throttle", "remove a leftover replication throttle", HelpGroup.CHANGING,
+                words=("clear-throttle",), operation="clear-throttle", is_local=True, where=CommandLocation("moves"),
+                keywords="unthrottle"),
+    ),
+    _read_access,
+)  # fmt: skip

@@ -1,0 +1,110 @@
+"""The screen, commands and required permissions for reading and resending records."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Final
+
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, SelectionSource
+from ktui.tui.resources.topics import complete_topic_name
+from ktui.tui.screen_names import ScreenName
+
+if TYPE_CHECKING:
+    from ktui.adapters.records.record import Record
+    from ktui.tui.actions.required_permissions import DataAccess
+
+
+@frozen
+class SelectedRecord(Resource):
+    """The record that is under the cursor or open."""
+
+    kind = "record"
+    record: Record
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        """Return the record's topic as the `topic` field of a change."""
+        return {"topic": self.record.topic}
+
+
+def tail_filter(text: str) -> str:
+    """Convert the text after a topic name to a record filter.
+
+    A single plain word becomes a key filter. Any other text is already in the filter syntax of `/`.
+    """
+    bare = text.strip()
+    is_plain = re.fullmatch(r"[^\s=~*^!<>\"'.(:][^\s=~*^!<>\"'(]*", bare) is not None
+    return f"key={bare}" if is_plain and bare != "tombstone" else bare
+
+
+def _parse_tail_location(text: str) -> Location:
+    """Parse `TOPIC [KEY or filter]` into the location of the Records screen."""
+    topic, _, rest = text.partition(" ")
+    return Location(ScreenName.TAIL, topic, tail_filter(rest) or None)
+
+
+def _complete_start_position(_: object, typed: str) -> tuple[str, ...]:
+    """Return the example start positions for a tail that begin with the typed prefix."""
+    return tuple(start for start in ("earliest", "-1000", "-1h", "latest") if start.startswith(typed))
+
+
+def _selected_tail_location(view: SelectionSource) -> Location:
+    """Return the location of the Records screen for the view's own target, or else for the selected topic."""
+    return view.location_for_command("tail-here") or Location(ScreenName.TAIL, view.current_topic())
+
+
+def _read_access() -> tuple[DataAccess, ...]:
+    """Return the permissions required to read records."""
+    from ktui.tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
+
+    return (DataAccess("records", (READ_TOPIC,), "records", ("tail",), without=SCREEN_NAMES_PERMISSION),)
+
+
+_OPEN: Final = CommandLocation("tail", "Open a topic")
+_SELECT: Final = CommandLocation("tail", "Open a topic and select a record")
+
+RESOURCE_TYPE: Final = ResourceType(
+    "record",
+    (
+        Screen("tail", "tail.view.TailView", "8", "read and search the records of a topic", ("records",),
+               title="records", words=("records",), argument=Argument("[TOPIC [KEY]]", names=complete_topic_name),
+               in_replay=False, choice="topics.choice.TopicChoice",
+               tab=("Records", "Rec"), short="records", named=_parse_tail_location, begins_anew=True,
+               keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
+               "kcat, payload, headers, tombstones"),
+    ),
+    (
+        Command("tail-here", "t", "tail", "show the records of the selected topic", HelpGroup.MOVING,
+                words=("show-records",), leads=_selected_tail_location, needs_topic=True, in_replay=False,
+                where=CommandLocation("topics", "Select a topic")),
+        Command("follow", "f", "follow", "start or stop following new records", HelpGroup.SHOWING,
+                words=("follow",), is_local=True, where=_OPEN, keywords="autoscroll, live tail"),
+        Command("all-partitions", "w", "all partitions", "search all partitions, or only the key's own",
+                HelpGroup.SHOWING, words=("all-partitions",), is_local=True,
+                where=CommandLocation("tail", "Open a topic and filter by key=KEY")),
+        Command("from", "b", "start position", "read from earliest, latest, -100, +OFFSET, -5m or a time",
+                HelpGroup.SHOWING, words=("from",), argument=Argument("WHERE", names=_complete_start_position),
+                is_local=True, where=_OPEN,
+                keywords="from beginning, go to offset, jump to offset, seek to timestamp, since"),
+        Command("budget", "", "rate limit", "limit the read rate (20, or none); < halves it, > doubles it",
+                HelpGroup.SHOWING, words=("rate-limit", "budget"), argument=Argument("MB/s"), is_local=True,
+                where=_OPEN),
+        Command("find-elsewhere", "F", "trace", "search other topics for this key or trace ID", HelpGroup.MOVING,
+                words=("trace",), is_local=True, in_replay=False, where=_SELECT,
+                keywords="correlation id, trace id, search across topics, search all topics"),
+        Command("stop-reading", "ctrl+x", "stop search", "stop the search and keep its results", HelpGroup.SHOWING,
+                shown="^x", words=("stop-search",), is_local=True, in_replay=False, where=_OPEN,
+                keywords="cancel search"),
+        Command("send-again", "", "resend", "resend the record, optionally edited", HelpGroup.CHANGING,
+                words=("resend",), operation="produce", opens="views.resend.opening.send_again",
+                stands_for="produce", is_local=True, needs_topic=True, needs_selection=True, where=_SELECT,
+                keywords="send again, republish, replay record, edit record, copy record to topic"),
+    ),
+    seen=_read_access,
+)  # fmt: skip

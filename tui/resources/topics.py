@@ -1,0 +1,187 @@
+"""The screens, commands and required permissions for topics."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from ktui.tui.actions.command import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Selection, SelectionSource
+from ktui.tui.screen_names import ScreenName
+
+if TYPE_CHECKING:
+    from ktui.adapters.cluster.model import ClusterSnapshot
+    from ktui.tui.actions.required_permissions import DataAccess
+
+
+def complete_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
+    """Yield the printable topic names that start with the prefix `start`, in sorted order."""
+    from ktui.tui.lists.name_order import count_names_before
+
+    topics = snapshot.topics
+    for index in range(count_names_before(topics, start), len(topics)):
+        name = topics.topic_at(index).name
+        if not name.startswith(start):
+            return
+        if name.isprintable():
+            yield name
+
+
+def _command_for_topic(snapshot: ClusterSnapshot, word: str, rest: str) -> str | None:
+    """Return the command implied by typing a topic name, or None if the word is not a topic.
+
+    `:orders` opens that topic, and `:orders c42` searches it for the key.
+    """
+    if snapshot.topics.get(word) is None:
+        return None
+    return ScreenName.TAIL if rest else ScreenName.TOPIC
+
+
+def complete_last_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
+    """Complete the last of several space-separated topic names, and return the full text for each match."""
+    before, space, last = start.rpartition(" ")
+    return (f"{before}{space}{name}" for name in complete_topic_name(snapshot, last))
+
+
+def _topic_selection(name: str) -> Selection:
+    """Return a selection that contains only this topic."""
+    return Selection(topics=(name,))
+
+
+def topic_location(name: str) -> Location:
+    """Return the location of a topic's detail screen."""
+    return Location(ScreenName.TOPIC, name)
+
+
+def _chart_location(view: SelectionSource) -> Location:
+    """Return the location of the chart for the marked rows, or else the selected broker or topic, or else the
+    cluster.
+    """
+    from ktui.tui.text.chart_data import make_chart_subject
+
+    chosen = view.current_selection()
+    if chosen.is_marked:
+        return Location(ScreenName.CHART, make_chart_subject(chosen.topics, chosen.partitions))
+    return view.location_for_command("chart") or Location(
+        ScreenName.CHART, chosen.values.get("broker", view.current_topic())
+    )
+
+
+def _charted_topics(location: Location) -> tuple[str, ...]:
+    """Return the names of the topics that the chart at this location shows."""
+    from ktui.tui.text.chart_data import subject_topics
+
+    return subject_topics(location.subject)
+
+
+def _sort_command(name: str, help_text: str, *, keywords: str, word: str = "") -> Command:
+    """Create a command that opens the topic list in the named order."""
+    location = Location(ScreenName.TOPICS, aspect=name)
+    words = (word, name) if word else (name,)
+    return Command(name, "", words[0], help_text, HelpGroup.SCREENS, words=words, keywords=keywords,
+                   leads=lambda _: location, starts_over=True)  # fmt: skip
+
+
+TOPIC: Final = Argument("TOPIC", "a topic name", about=_topic_selection, names=complete_topic_name)
+NEW_TOPIC: Final = Argument("[name]", about=_topic_selection)
+TOPICS: Final = Argument("[TOPIC...]", names=complete_last_topic_name)
+TOPICS_FILTER: Final = Argument("[filter]", names=complete_topic_name)
+
+
+def _read_access() -> tuple[DataAccess, ...]:
+    """Return the permissions required to view topics, their configs, disk usage and producers."""
+    from ktui.tui.actions.required_permissions import (
+        CONFIGS_OF_TOPIC,
+        DESCRIBE_CLUSTER,
+        DESCRIBE_TOPIC,
+        READ_TOPIC,
+        DataAccess,
+    )
+
+    return (
+        DataAccess("topics, leaders, in-sync replicas, throughput", (DESCRIBE_TOPIC,), "topics",
+             ("status", "events", "topic list", "topic describe", "record", "watch", "broker safe-to-stop"),
+             without="the topic is not listed. With Describe on Cluster, hidden topics are counted"),
+        DataAccess("topic configs", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
+             ("config get", "topic describe", "broker safe-to-stop"),
+             without="shown as `?` or `denied`, and partitions are not checked against min ISR"),
+        DataAccess("disk usage, failed log directories", (DESCRIBE_CLUSTER,), "sizes", ("topic list",),
+             without="the column shows `denied`"),
+        DataAccess("a topic's producers", (READ_TOPIC,), "producers", ("topic producers",),
+             without="the tab names the missing permission. Transactional IDs need Describe on TransactionalId"),
+    )  # fmt: skip
+
+
+_SELECT: Final = CommandLocation("topics", "Select a topic")
+
+RESOURCE_TYPE: Final = ResourceType(
+    "topic",
+    (
+        Screen("topics", "topics.view.TopicsView", "3", "list topics with size, throughput and health",
+               ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, tab=("Topics", "Topics"),
+               keywords="bytes, size, topic size, largest topics, biggest topics, disk, disk usage, growth, "
+               "retention, unused topics, idle topics, empty topics, last write"),
+        Screen("topic", "topic.view.TopicView", "", "show the details of one topic", ("topics", "topic-settings"),
+               argument=TOPIC, under="topics",
+               keywords="describe topic, producers, active producers, transactional id, end offsets, high watermark, "
+               "log start offset, record count"),
+        Screen("chart", "chart.view.ChartView", "c", "chart throughput for the selected rows", ("topics",),
+               argument=TOPICS, leads=_chart_location, pins=_charted_topics,
+               keywords="graph, plot, throughput, traffic, metrics, bytes, bytes in, bytes per second, "
+               "messages per second, message rate"),
+    ),
+    (
+        _sort_command("busiest", "sort topics by messages per second",
+                      keywords="top, top topics, hot topics, most active"),
+        _sort_command("stopped", "list topics whose traffic just stopped", keywords="no traffic, silent topics"),
+        _sort_command("began", "list topics whose traffic just started", word="started", keywords="new traffic"),
+        Command("describe", "d", "configs", "show the configs of the topic or broker", HelpGroup.MOVING,
+                words=("describe",), is_local=True, where=_SELECT,
+                keywords="config, configuration, settings, properties, overrides, topic config, broker config, "
+                "retention"),
+        Command("internal", "i", "internal", "show or hide internal topics", HelpGroup.SHOWING,
+                words=("internal",), is_local=True, where=CommandLocation("topics"),
+                keywords="system topics, hidden topics, __consumer_offsets"),
+        Command("shorter", "left_square_bracket", "zoom in", "show a shorter time range", HelpGroup.SHOWING,
+                shown="[", words=("zoom-in",), is_local=True, where=CommandLocation("chart")),
+        Command("longer", "right_square_bracket", "zoom out", "show a longer time range", HelpGroup.SHOWING,
+                shown="]", words=("zoom-out",), is_local=True, where=CommandLocation("chart")),
+        Command("create", "n", "new", "create a topic", HelpGroup.CHANGING, words=("create",),
+                argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create",
+                keywords="create topic, new topic"),
+        Command("create-like", "N", "clone", "create a topic with the same configs", HelpGroup.CHANGING,
+                words=("clone",), operation="create-topic", opens="views.topics.changes.create_like", is_local=True,
+                needs_topic=True, needs_selection=True, where=_SELECT,
+                keywords="clone topic, duplicate topic, copy topic"),
+        Command("delete", "ctrl+d", "delete", "delete the selected topic or other item", HelpGroup.CHANGING,
+                shown="^d", words=("delete",), argument=TOPIC, operation="delete-topic",
+                opens="views.topics.changes.delete", is_local=True, where=_SELECT, keywords="delete topic"),
+        Command("produce", "P", "produce", "produce a record to the topic", HelpGroup.CHANGING,
+                words=("produce",), argument=TOPIC, operation="produce", opens="views.topics.changes.produce",
+                needs_topic=True, where=_SELECT,
+                keywords="publish, send record, write record, test record, console producer, send tombstone"),
+        Command("add-partitions", "plus", "add partitions", "add partitions (changes where keys go)",
+                HelpGroup.CHANGING, shown="+", words=("add-partitions",), argument=TOPIC, operation="add-partitions",
+                is_local=True, is_for_one=True, where=_SELECT,
+                keywords="increase partitions, more partitions, change partition count, repartition, scale topic"),
+        Command("edit-config", "e", "edit", "change a topic or broker config", HelpGroup.CHANGING,
+                words=("edit-config", "config"), argument=TOPIC, operation="alter-config",
+                opens="views.topics.changes.edit_config", is_local=True, where=_SELECT,
+                keywords="alter config, set config, settings, retention, set retention, retention.ms, retention.bytes, "
+                "ttl, cleanup.policy, compaction, compression, min.insync.replicas, min isr, max.message.bytes, "
+                "segment size, dynamic config, unclean.leader.election.enable"),
+        Command("delete-records", "", "delete records", "delete records before an offset or a time",
+                HelpGroup.CHANGING, words=("delete-records",), argument=TOPIC, operation="delete-records",
+                is_local=True, is_for_one=True, where=_SELECT,
+                keywords="purge, purge topic, truncate, truncate topic, empty topic, clear topic, trim, free space"),
+        Command("recreate", "", "recreate topic", "recreate a deleted topic, without its data", HelpGroup.CHANGING,
+                words=("recreate",), argument=NEW_TOPIC, operation="create-topic",
+                opens="views.topics.changes.recreate", keywords="undelete, restore topic, undo delete"),
+    ),
+    _read_access,
+    page=ScreenName.TOPIC,
+    for_name=_command_for_topic,
+)  # fmt: skip

@@ -1,0 +1,70 @@
+"""The screen, commands and required permissions for SCRAM users."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Final
+
+from ktui.frozen import frozen
+from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.resource_type import ResourceType
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource, Selection
+
+if TYPE_CHECKING:
+    from ktui.tui.actions.required_permissions import DataAccess
+
+
+@frozen
+class SelectedUser(Resource):
+    """The SCRAM user under the cursor, with all its mechanisms."""
+
+    kind = "user"
+    name: str
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        """Return the user name as the fields of a change, with an empty list of mechanisms to mean all of them."""
+        return {"user": self.name, "mechanisms": ()}
+
+    @property
+    def text(self) -> str:
+        return self.name
+
+
+USER: Final = Argument("USER", "a user name", about=lambda name: Selection(thing=SelectedUser(name)))
+
+
+def _read_access() -> tuple[DataAccess, ...]:
+    """Return the permissions required to view SCRAM users."""
+    from ktui.tui.actions.required_permissions import DESCRIBE_CLUSTER, SCREEN_NAMES_PERMISSION, DataAccess
+
+    return (
+        DataAccess(
+            "SCRAM users", (DESCRIBE_CLUSTER,), "users", ("user list",), without=SCREEN_NAMES_PERMISSION
+        ),
+    )
+
+
+_SELECT: Final = CommandLocation("users", "Select a user")
+
+RESOURCE_TYPE: Final = ResourceType(
+    "user",
+    (
+        Screen("users", "users.view.UsersView", "", "list SCRAM users and their mechanisms", ("users",),
+               title="SCRAM users", argument=FILTER, in_replay=False,
+               keywords="scram, sasl, credentials, authentication, accounts, logins"),
+    ),
+    (
+        Command("add-user", "", "add user", "create a SCRAM user", HelpGroup.CHANGING,
+                words=("add-user",), operation="set-user", stands_for="add-rule", makes_new=True, is_local=True,
+                where=CommandLocation("users")),
+        Command("set-password", "", "set password", "change the SCRAM user's password", HelpGroup.CHANGING,
+                words=("set-password",), argument=USER, operation="set-user", stands_for="edit-config",
+                is_local=True, where=_SELECT, keywords="reset password, rotate password, rotate credentials"),
+        Command("delete-user", "", "delete user", "delete the selected SCRAM user", HelpGroup.CHANGING,
+                words=("delete-user",), argument=USER, operation="delete-user", stands_for="delete",
+                is_local=True, where=_SELECT),
+    ),
+    _read_access,
+)  # fmt: skip

@@ -1,0 +1,370 @@
+"""Formats timeline entries and event groups for display."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
+from ktui.adapters.timeline.kinds import (
+    BROKER_UP_KINDS,
+    CONNECTOR_KINDS,
+    ISR_KINDS,
+    LEADER_KINDS,
+    REASSIGNMENT_KINDS,
+    TOPIC_KINDS,
+    UNCLEAN,
+    EventKind,
+)
+from ktui.tui.text import connector_events
+from ktui.tui.text.formats import age, counted, ids
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.setting_rows import format_config_units
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.text.cells import Tone
+
+OBSERVED: Final = "≈"
+"""The prefix for an approximate time, which is only known to lie between two polls."""
+MAX_LISTED_TOPICS: Final = 3
+"""The maximum number of topics that are listed by name."""
+
+MAX_SCANNED_ENTRIES: Final = 100
+_SOURCES: Final = {"poll": "broker metadata", "zookeeper": "ZooKeeper"}
+
+_BROKER_VERBS: Final = {
+    EventKind.BROKER_JOINED: "joined",
+    EventKind.BROKER_LEFT: "left",
+    EventKind.BROKER_RESTARTED: "restarted",
+    EventKind.BROKER_FENCED: "fenced",
+    EventKind.BROKER_UNFENCED: "unfenced",
+    EventKind.BROKER_SHUTTING_DOWN: "shutting down",
+}
+_COUNT_LABELS: Final = {
+    EventKind.UNCLEAN_ELECTION: ("UNCLEAN election", "UNCLEAN elections"),
+    EventKind.POSSIBLY_UNCLEAN_ELECTION: ("possibly unclean election", "possibly unclean elections"),
+    EventKind.LEADER_LOST: ("leader lost", "leaders lost"),
+    EventKind.LEADER_MOVED: ("leader moved", "leaders moved"),
+    EventKind.ISR_SHRANK: ("ISR shrink", "ISR shrinks"),
+    EventKind.ISR_EXPANDED: ("ISR expansion", "ISR expansions"),
+    EventKind.CONTROLLER_MOVED: ("controller change", "controller changes"),
+    EventKind.REASSIGNMENT_STARTED: ("reassignment started", "reassignments started"),
+    EventKind.REASSIGNMENT_FINISHED: ("partition reassigned", "partitions reassigned"),
+    EventKind.TOPIC_CREATED: ("topic created", "topics created"),
+    EventKind.TOPIC_DELETED: ("topic deleted", "topics deleted"),
+    EventKind.PARTITIONS_ADDED: ("partition increase", "partition increases"),
+    EventKind.CONFIG_CHANGED: ("config changed", "configs changed"),
+    EventKind.ACL_CHANGED: ("ACL changed", "ACLs changed"),
+    EventKind.FEATURE_CHANGED: ("feature changed", "features changed"),
+}
+"""The singular and plural label of each counted event kind, most severe first."""
+_LEADER_LABELS: Final = {
+    EventKind.UNCLEAN_ELECTION: "UNCLEAN leader",
+    EventKind.POSSIBLY_UNCLEAN_ELECTION: "possibly unclean leader",
+}
+_CRITICAL_KINDS: Final = {
+    EventKind.UNCLEAN_ELECTION,
+    EventKind.LEADER_LOST,
+    EventKind.QUORUM_LOST,
+    EventKind.CONNECTOR_FAILED,
+}
+_WARNING_KINDS: Final = {
+    EventKind.BROKER_LEFT, EventKind.BROKER_FENCED, EventKind.ISR_SHRANK, EventKind.SOURCE_STALE, EventKind.GAP,
+    EventKind.POSSIBLY_UNCLEAN_ELECTION,
+}  # fmt: skip
+
+
+def entry_tone(kind: EventKind) -> Tone:
+    """Return the tone that shows the severity of an event kind."""
+    return Tone.BAD if kind in _CRITICAL_KINDS else Tone.WARN if kind in _WARNING_KINDS else Tone.NORMAL
+
+
+def event_group_tone(story: EventGroup) -> Tone:
+    """Return the tone of the group's worst event, or the normal tone once it has resolved.
+
+    A group with an unclean election stays critical.
+    """
+    if EventKind.UNCLEAN_ELECTION in story.counts:
+        return Tone.BAD
+    if not story.is_open and story.healed_at is not None:
+        return Tone.NORMAL
+    tones = {entry_tone(kind) for kind in story.counts}
+    return next((tone for tone in (Tone.BAD, Tone.WARN) if tone in tones), Tone.NORMAL)
+
+
+def entry_subject(entry: TimelineEntry) -> str:
+    """Name what an entry is about, such as `payments-3`, `broker 2` or `task 2 of orders-to-s3`, or return ""."""
+    if entry.connector is not None:
+        return connector_events.connector_subject(entry)
+    if entry.topic is not None:
+        name = safe(entry.topic)
+        return name if entry.partition is None else f"{name}-{entry.partition}"
+    return "" if entry.broker is None else f"broker {entry.broker}"
+
+
+def describe_entry(entry: TimelineEntry) -> str:
+    """Describe the event in a timeline entry, without naming its subject."""
+    kind, detail = entry.kind, safe(entry.detail or "")
+    if kind in _BROKER_VERBS:
+        return _append_detail(_BROKER_VERBS[kind], detail)
+    if kind in LEADER_KINDS:
+        label = _LEADER_LABELS.get(kind, "leader")
+        return _append_detail(f"{label} {_format_transition(entry)}", detail)
+    if kind in ISR_KINDS:
+        return f"ISR {_format_transition(entry)}"
+    if kind in REASSIGNMENT_KINDS:
+        return _describe_reassignment(entry)
+    if kind in CONNECTOR_KINDS:
+        return connector_events.describe_connector_state(entry)
+    if kind in TOPIC_KINDS:
+        labels = {EventKind.TOPIC_CREATED: "topic created", EventKind.TOPIC_DELETED: "topic deleted"}
+        return (
+            f"partitions {_format_transition(entry)}"
+            if kind not in labels
+            else _append_detail(labels[kind], detail)
+        )
+    return _describe_other_event(entry, detail)
+
+
+def _describe_reassignment(entry: TimelineEntry) -> str:
+    """Describe the start or end of a reassignment. Polling may detect one before its target replicas are known."""
+    is_start, is_same = entry.kind is EventKind.REASSIGNMENT_STARTED, entry.before == entry.after
+    if is_same:
+        return (
+            "reassignment started"
+            if is_start
+            else f"reassignment ended, replicas remain {_format_value(entry.after)}"
+        )
+    return f"{'reassigning' if is_start else 'reassigned'} {_format_transition(entry)}"
+
+
+def _describe_other_event(entry: TimelineEntry, detail: str) -> str:
+    """Describe a controller, quorum, topic recreation, config, ACL, feature, data source or gap event."""
+    match entry.kind:
+        case EventKind.CONTROLLER_MOVED:
+            return _append_detail(f"controller {_format_transition(entry)}", detail)
+        case EventKind.QUORUM_LOST:
+            return f"quorum lost, last led by {_format_value(entry.before)}"
+        case EventKind.QUORUM_REGAINED:
+            return _append_detail(f"quorum regained, led by {_format_value(entry.after)}", detail)
+        case EventKind.TOPIC_RECREATED:
+            return f"topic recreated, ID {_format_transition(entry)}"
+        case EventKind.CONFIG_CHANGED:
+            return f"{detail} {_describe_config_change(entry)}"
+        case EventKind.ACL_CHANGED:
+            verb = "added" if entry.after is not None else "removed"
+            return f"ACL {verb}: {_format_value(entry.after or entry.before)}"
+        case EventKind.FEATURE_CHANGED:
+            return f"feature {detail} {_format_transition(entry)}"
+        case EventKind.SOURCE_STALE:
+            return _describe_stale_source(detail)
+        case EventKind.SOURCE_RESUMED:
+            return f"{_SOURCES.get(detail, detail)} is responding again"
+        case _:
+            return f"history incomplete: {detail}"
+
+
+def _describe_stale_source(detail: str) -> str:
+    """Turn a `source: reason` detail into a message that the source is stale, without repeating the source's name."""
+    source, _, reason = detail.partition(": ")
+    cause = reason.partition("; ")[0]
+    if cause.lower().startswith((f"{source} ", "no broker ")):
+        return cause
+    return f"{_SOURCES.get(source, source)} is not updating{': ' if cause else ''}{cause}"
+
+
+def _append_detail(text: str, detail: str) -> str:
+    """Append the detail to the text, if there is one."""
+    return f"{text}  {detail}" if detail else text
+
+
+def _format_transition(entry: TimelineEntry) -> str:
+    """Format an entry's old and new values as `before → after`."""
+    before = _format_value(entry.before) if entry.before is not None else None
+    if before is None and entry.kind not in LEADER_KINDS:
+        return f"→ {_format_value(entry.after)}"
+    return f"{before or 'none'} → {_format_value(entry.after)}"
+
+
+def _describe_config_change(entry: TimelineEntry) -> str:
+    """Describe a config change as `= old → new` with readable units, or as `override removed`."""
+    if entry.after is None:
+        return "override removed"
+    texts = [_format_value(value) for value in (entry.before, entry.after) if value is not None]
+    readable = [format_config_units(entry.detail or "", text) or text for text in texts]
+    # Sizes are rounded, so two different values may look the same.
+    return f"= {' → '.join(readable if len(set(readable)) == len(readable) else texts)}"
+
+
+def _format_value(value: EntryValue) -> str:
+    """Format an entry's old or new value, which may be a list of broker IDs or None."""
+    if value is None:
+        return "none"
+    if isinstance(value, tuple):
+        return ids(value).replace(" ", "") or "empty"
+    return safe(str(value))
+
+
+def format_entry_time(entry: TimelineEntry, times: TimeFormatter, now: float) -> str:
+    """Format an entry's time, with a `≈` prefix if it is approximate."""
+    return f"{OBSERVED if entry.is_observed else ' '}{times.exact(entry.at, now)}"
+
+
+# -- event groups ---------------------------------------------------------------------------------------
+
+
+def event_group_title(story: EventGroup) -> str:
+    """Return an event group's title: its cause or, if no cause is known, a summary of its events."""
+    head = story.head
+    if head is None:
+        if story.size == 1 and not story.dropped:
+            return _format_entry(story.entry(0))
+        return ", ".join(_count_phrases(story.counts)) or "changes"
+    if head.kind in _BROKER_VERBS:
+        return f"broker {head.broker} {_broker_verb(story, head)}"
+    if head.kind is EventKind.REASSIGNMENT_STARTED:
+        return _reassignment_title(story, head)
+    if head.kind in UNCLEAN:
+        return ", ".join(text for kind, text in counted_changes(story.counts) if kind in UNCLEAN)
+    if head.kind is EventKind.CONNECTOR_FAILED:
+        return connector_events.connector_failure_title(story, head)
+    return _format_entry(head)
+
+
+def _reassignment_title(group: EventGroup, head: TimelineEntry) -> str:
+    """Return the title for a group of reassignments, such as `19 partitions reassigned from broker 2`."""
+    count = group.counts[EventKind.REASSIGNMENT_STARTED]
+    label = entry_subject(head) if count == 1 else f"{count:,} partitions"
+    entries = map(group.entry, range(min(group.size, MAX_SCANNED_ENTRIES)))
+    removed_sets = [
+        removed
+        for entry in entries
+        if entry.kind in REASSIGNMENT_KINDS and (removed := _removed_replicas(entry))
+    ]
+    common = frozenset.intersection(*removed_sets) if removed_sets else frozenset()
+    source = f" from broker {min(common)}" if len(common) == 1 else ""
+    return f"{label} {'being ' if group.is_open else ''}reassigned{source}"
+
+
+def _removed_replicas(entry: TimelineEntry) -> frozenset[int]:
+    """Return the brokers that a reassignment removes from the partition."""
+    before, after = entry.before, entry.after
+    if not isinstance(before, tuple) or not isinstance(after, tuple):
+        return frozenset()
+    return frozenset(before) - frozenset(after)
+
+
+def _format_entry(entry: TimelineEntry) -> str:
+    """Format one entry as its subject followed by what happened."""
+    name = entry_subject(entry)
+    return f"{name}  {describe_entry(entry)}" if name else describe_entry(entry)
+
+
+def _broker_verb(group: EventGroup, head: TimelineEntry) -> str:
+    """Return the verb that sums up a broker's event group, such as `restarted` for a shutdown followed by a return."""
+    back = group.back
+    was_planned = head.kind is EventKind.BROKER_SHUTTING_DOWN
+    if was_planned and back is not None:
+        return _BROKER_VERBS[EventKind.BROKER_RESTARTED]
+    if head.kind is EventKind.BROKER_FENCED and EventKind.BROKER_RESTARTED in group.counts:
+        return _BROKER_VERBS[EventKind.BROKER_RESTARTED]
+    if head.kind is EventKind.BROKER_FENCED and EventKind.BROKER_LEFT in group.counts:
+        return _BROKER_VERBS[EventKind.BROKER_LEFT]
+    return _BROKER_VERBS[head.kind]
+
+
+def counted_changes(counts: Mapping[EventKind, int]) -> Iterator[tuple[EventKind, str]]:
+    """Yield each event kind with its count as text, such as `12 leaders moved`, most severe first."""
+    for kind, (singular, plural) in _COUNT_LABELS.items():
+        if counts.get(kind):
+            yield kind, counted(counts[kind], singular, plural)
+
+
+def _count_phrases(counts: Mapping[EventKind, int]) -> Iterator[str]:
+    """Yield the event counts as phrases such as `12 leaders moved`, most severe first."""
+    return (text for _, text in counted_changes(counts))
+
+
+def describe_consequences(story: EventGroup) -> str:
+    """Summarize the effects of an event group's cause, such as `312 leaders moved, 918 ISR shrinks`."""
+    if story.head is None:
+        if story.size == 1 and not story.dropped:
+            return ""
+        return f"({names})" if (names := _list_topics(story)) else ""
+    if story.head.kind is EventKind.CONNECTOR_FAILED:
+        return connector_events.connector_failure_detail(story, story.head)
+    if story.head.kind in UNCLEAN:
+        return f"possible data loss in {_list_topics(story)}"
+    counts = dict(story.counts)
+    if story.back is not None and not story.dropped:
+        counts[EventKind.LEADER_MOVED] = _leader_moves_before_return(story, story.back.at) or counts.get(
+            EventKind.LEADER_MOVED, 0
+        )
+    if story.head.kind in _BROKER_VERBS and counts.get(EventKind.ISR_SHRANK):
+        counts.pop(EventKind.ISR_EXPANDED, None)
+    if story.head.kind is EventKind.REASSIGNMENT_STARTED:
+        counts.pop(EventKind.REASSIGNMENT_STARTED, None)
+        counts.pop(EventKind.REASSIGNMENT_FINISHED, None)
+    if story.head.kind is EventKind.CONTROLLER_MOVED:
+        counts.pop(EventKind.CONTROLLER_MOVED, None)
+    return ", ".join(_count_phrases(counts))
+
+
+def _leader_moves_before_return(group: EventGroup, returned_at: float) -> int:
+    """Count the leader moves before the broker returned, so that a leader that moved back is not counted twice."""
+    return sum(part.counts.get(EventKind.LEADER_MOVED, 0) for part in group.parts if part.at < returned_at)
+
+
+def _list_topics(group: EventGroup) -> str:
+    """List the first few topics of an event group, such as `orders, payments`, with an ellipsis if there are more."""
+    names: dict[str, None] = {}
+    for part in group.parts[:MAX_SCANNED_ENTRIES]:
+        names.update(dict.fromkeys(part.topics[: MAX_LISTED_TOPICS + 1]))
+        if len(names) > MAX_LISTED_TOPICS:
+            break
+    shown = ", ".join(map(safe, list(names)[:MAX_LISTED_TOPICS]))
+    return f"{shown}{', …' if len(names) > MAX_LISTED_TOPICS else ''}" if shown else ""
+
+
+def describe_outcome(story: EventGroup, now: float | None = None) -> str:
+    """Describe how an event group ended, such as `resolved after 41s` or `ongoing for 41s`, or return "".
+
+    Without `now`, an open group is just `ongoing`.
+    """
+    if story.healed_at is not None:
+        duration = story.healed_at - story.started_at
+        if story.head is not None and story.head.kind is EventKind.REASSIGNMENT_STARTED:
+            return f"done after {age(duration)}"
+        is_connector_failure = story.head is not None and story.head.kind is EventKind.CONNECTOR_FAILED
+        had_impact = story.size + story.dropped > 2 or story.back is not None or is_connector_failure
+        if story.head is not None and story.head.kind in BROKER_UP_KINDS:
+            return "resolved" if had_impact else ""  # The broker's departure was not observed.
+        if story.back is not None and duration < 1:
+            return ""  # The departure and return were observed together, before any replica reflected them.
+        return f"resolved after {_format_duration(duration)}" if had_impact else ""
+    if not story.is_open:
+        return ""
+    return "ongoing" if now is None else f"ongoing for {age(now - story.started_at)}"
+
+
+def short_outcome(story: EventGroup, now: float) -> str:
+    """Describe how an event group ended in a compact form, such as `resolved 41s` or `ongoing 3m`."""
+    if story.healed_at is not None:
+        if (text := describe_outcome(story)) in ("", "resolved"):
+            return text
+        word = "done" if story.head and story.head.kind is EventKind.REASSIGNMENT_STARTED else "resolved"
+        return f"{word} {age(story.healed_at - story.started_at)}"
+    return f"ongoing {age(now - story.started_at)}" if story.is_open else ""
+
+
+def _format_duration(seconds: float) -> str:
+    """Format a duration in seconds, with tenths below 10 s and in larger units from 100 s."""
+    return f"{seconds:.1f}s" if seconds < 10 else f"{int(seconds)}s" if seconds < 100 else age(seconds)
+
+
+def summarize_event_group(story: EventGroup) -> str:
+    """Summarize an event group in one line, such as `broker 2 left: 312 leaders moved, resolved after 41s`."""
+    rest = ", ".join(part for part in (describe_consequences(story), describe_outcome(story)) if part)
+    if not rest:
+        return event_group_title(story)
+    return f"{event_group_title(story)}{'' if story.head is None else ':'} {rest}"

@@ -1,0 +1,101 @@
+"""The base class of ktui's applications, which exits on an internal error without printing local variables."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from contextlib import contextmanager
+from selectors import DefaultSelector, SelectorKey
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from textual.app import App
+from textual.driver import Driver
+
+from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.widgets.output.ordered_keys import OrderedKeysApp
+
+if TYPE_CHECKING:
+    from ktui.widgets.output.flow_control import FlowControlledApp
+else:
+    # Textual's private modules may move in a newer version. Its default drawing and input handling apply then.
+    try:
+        from ktui.widgets.output.flow_control import FlowControlledApp
+    except ImportError:
+        FlowControlledApp = App
+
+Result = TypeVar("Result")
+_TEXTUAL_ERROR_CODE: Final = 1
+"""Textual's exit code for an uncaught error. ktui uses other codes."""
+
+
+class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
+    """The base Textual application, with ordered key handling, a custom driver and crashes that leak no data."""
+
+    def __init__(
+        self, *, screen_priority: ScreenPriority | None = None, ansi_color: bool | None = None
+    ) -> None:
+        """Set up the application. Background work that shares `screen_priority` pauses while the UI is busy."""
+        super().__init__(ansi_color=ansi_color)
+        self.screen_priority = screen_priority or ScreenPriority()
+
+    def run(self, **options: Any) -> Result | None:
+        """Run the application on an event loop that takes priority over long computations on other threads."""
+        with screen_loop(self.screen_priority) as loop:
+            return super().run(**options, loop=loop)
+
+    def get_driver_class(self) -> type[Driver]:
+        """Return ktui's terminal driver in place of Textual's Linux driver, and any other driver unchanged."""
+        driver_class = super().get_driver_class()
+        if driver_class.__name__ != "LinuxDriver":  # For example, the web driver.
+            return driver_class
+        try:
+            from ktui.tui.tty.driver import BlockingInputDriver
+        except ImportError:
+            return driver_class
+        return BlockingInputDriver
+
+    @property
+    def failure(self) -> Exception | None:
+        """Return the error that ended the application, or None. The caller is responsible for reporting it."""
+        error: Exception | None = getattr(self, "_exception", None)
+        if error is None and self.return_code == _TEXTUAL_ERROR_CODE:
+            return RuntimeError("Textual exited without reporting a reason")
+        return error
+
+    def _fatal_error(self) -> None:
+        """Shut down without Textual's traceback, which would print every local variable, including names and
+        passwords.
+        """
+        getattr(self, "_close_messages_no_wait", self.exit)()
+
+
+# The UI's event loop signals when it is busy, so that long computations on other threads can pause.
+class _IdleReportingSelector(DefaultSelector):
+    """A selector that marks the UI as idle while the event loop waits for events."""
+
+    def __init__(self, screen: ScreenPriority) -> None:
+        super().__init__()
+        self._screen = screen
+
+    def select(self, timeout: float | None = None) -> list[tuple[SelectorKey, int]]:
+        """Wait for events, and mark the UI as idle for the duration of any blocking wait."""
+        if timeout is not None and timeout <= 0:
+            return super().select(timeout)
+        self._screen.is_taken = False
+        try:
+            return super().select(timeout)
+        finally:
+            self._screen.is_taken = True
+
+
+@contextmanager
+def screen_loop(screen: ScreenPriority) -> Iterator[asyncio.AbstractEventLoop]:
+    """Provide a new event loop that reports to `screen` when it is busy. Remaining tasks are cancelled on exit."""
+    screen.is_taken = True
+    try:
+        with asyncio.Runner(
+            loop_factory=lambda: asyncio.SelectorEventLoop(_IdleReportingSelector(screen))
+        ) as runner:
+            yield runner.get_loop()
+    finally:
+        screen.is_taken = False

@@ -1,0 +1,341 @@
+"""Explains the causes of consumer lag in sentences, with the evidence and advice for each."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
+from ktui.adapters.groups.causes.finding import (
+    BeyondEndEvidence,
+    BrokerEvidence,
+    Finding,
+    LagCause,
+    LostRecordsEvidence,
+    MemberChurnEvidence,
+    NoMembersEvidence,
+    OpenTransactionEvidence,
+    RebalanceEvidence,
+    StuckRecordEvidence,
+    ThroughputEvidence,
+)
+from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
+from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one
+from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.text.formats import age, counted, number, rate
+from ktui.tui.text.sanitise import safe
+
+_MAX_KEY_LENGTH: Final = 60
+_NO_TIMEOUT_S: Final = (2**31 - 1) / 1000
+"""The timeout of a transaction that takes part in a two-phase commit (KIP-939)."""
+_MAX_LISTED_PARTITIONS: Final = 3
+"""The maximum number of partitions named in one sentence."""
+TITLES: Final[Mapping[LagCause, str]] = {
+    LagCause.STUCK_RECORD: "stuck on one record",
+    LagCause.OPEN_TRANSACTION: "open transaction",
+    LagCause.MEMBERS_COME_AND_GO: "members keep leaving",
+    LagCause.TOO_FEW_MEMBERS: "too few members",
+    LagCause.HOT_PARTITION: "hot partition",
+    LagCause.TOO_SLOW: "consumers too slow",
+    LagCause.NO_MEMBERS: "no consumers",
+    LagCause.BROKER_TROUBLE: "broker problem",
+    LagCause.REBALANCING: "stuck rebalance",
+    LagCause.RECORDS_LOST: "records lost",
+    LagCause.BEYOND_END: "offset beyond the log end",
+}
+
+
+def without_masked_keys(findings: Iterable[Finding], masks: Masks) -> tuple[Finding, ...]:
+    """Return the findings, removing the record key from those whose topic has a mask rule for keys."""
+    return tuple(
+        replace(finding, key=None)
+        if finding.topic is not None and masks.rules_for(finding.topic, RecordPart.KEY)
+        else finding
+        for finding in findings
+    )
+
+
+def format_finding_position(finding: Finding) -> str:
+    """Format a finding's position, such as `orders-2 @ 1234`, or return "" if it applies to the whole group."""
+    if finding.topic is None:
+        return ""
+    where = safe(finding.topic) + ("" if finding.partition is None else f"-{finding.partition}")
+    return where if finding.offset is None else f"{where} @ {finding.offset}"
+
+
+def explain_finding(finding: Finding, now: float) -> str:
+    """Return sentences that describe a finding's evidence and how to resolve it."""
+    match finding.evidence:
+        case StuckRecordEvidence() as observed:
+            return _explain_stuck_record(observed, finding, now)
+        case OpenTransactionEvidence() as observed:
+            return _explain_open_transaction(observed, finding, now)
+        case MemberChurnEvidence(subject, times, within_s, is_at_one_record):
+            record = " No member got past this record, so it may be the cause." if is_at_one_record else ""
+            return (
+                f"{safe(subject)} left {times} times in {age(within_s)}, and each rebalance pauses "
+                f"consumption.{record} Check the consumer's log: the consumer either exits or exceeds "
+                "max.poll.interval.ms."
+            )
+        case ThroughputEvidence() as observed:
+            return _explain_throughput(observed, finding)
+        case NoMembersEvidence(unread, has_others):
+            subject = "No member is assigned to this topic" if has_others else "The group has no members"
+            return f"{subject}, and {counted(unread, 'record')} {_waiting_phrase(unread)}."
+        case BrokerEvidence(broker, reason):
+            subject = "The partition has no leader" if broker is None else f"Broker {broker}"
+            return f"{subject}: {safe(reason)}. See the cluster events for details."
+        case RebalanceEvidence(state, for_s, members, committed_at):
+            last = "" if committed_at is None else f", and the last commit was {age(now - committed_at)} ago"
+            return (
+                f"The group has been in {safe(state)} for at least {age(for_s)} with "
+                f"{counted(members, 'member')}{last}. One member has not rejoined. The coordinator waits "
+                "until max.poll.interval.ms expires or, if the member has died, until its session times out."
+            )
+        case LostRecordsEvidence() as observed:
+            return _explain_lost_records(observed, now)
+        case BeyondEndEvidence(committed, end):
+            return (
+                f"The committed offset is {number(committed)}, but the end offset is {number(end)}. The topic was"
+                " recreated or lost records. Consumers resume according to auto.offset.reset. To choose the offset"
+                " yourself, run ktui group reset."
+            )
+
+
+def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: float) -> str:
+    """Explain that a consumer is stuck on a record or has never committed, with any caveats."""
+    subject = "The consumer" if observed.client is None else f"Client {safe(observed.client)}"
+    duration = "" if finding.since is None else f" for {age(now - finding.since)}"
+    backlog = f"{counted(observed.unread, 'record')} {_waiting_phrase(observed.unread)}"
+    blocked = (
+        f" This also blocks {_format_partition_list(observed.waiting)} on the same consumer."
+        if observed.waiting
+        else ""
+    )
+    if not observed.has_begun:
+        offset_caveat = (
+            ""
+            if finding.offset is not None
+            else " Depending on auto.offset.reset, it may be stuck on an older record."
+        )
+        return (
+            f"{subject} has not committed an offset for this partition{duration}, and {backlog}."
+            f" It is either stuck or never commits.{offset_caveat}{blocked}"
+        )
+    commit_caveat = (
+        ""
+        if observed.is_pause_known
+        else " The consumer may just commit rarely: too few commits have been seen to be sure."
+    )
+    batch = ""
+    if observed.at_once > 1:
+        batch = (
+            f" The consumer commits about {number(observed.at_once)} records at a time, so a later record may be "
+            "the cause."
+        )
+    key = "" if finding.key is None else f" (key {_format_key(finding.key)})"
+    has_gap = observed.committed is not None
+    gap = (
+        f" The committed offset {number(observed.committed)} has no record, so the next record is shown."
+        if has_gap
+        else ""
+    )
+    return f"{subject} has been stuck on this record{key}{duration}, and {backlog}.{gap}{commit_caveat}{batch}{blocked}"
+
+
+def _format_partition_list(partitions: Sequence[TopicPartition]) -> str:
+    """Format a shortened list of partitions, such as `orders-0, orders-1, orders-2 and 4 more`."""
+    names = ", ".join(f"{safe(topic)}-{index}" for topic, index in partitions[:_MAX_LISTED_PARTITIONS])
+    remaining = len(partitions) - _MAX_LISTED_PARTITIONS
+    return f"{names} and {number(remaining)} more" if remaining > 0 else names
+
+
+def _waiting_phrase(count: int) -> str:
+    """Return "is waiting" or "are waiting" to agree with `count`."""
+    return "is waiting" if count == 1 else "are waiting"
+
+
+def _explain_open_transaction(observed: OpenTransactionEvidence, finding: Finding, now: float) -> str:
+    """Explain which open transaction blocks read_committed consumers, and what to do about it."""
+    transaction = observed.transaction
+    name = transaction.transactional_id
+    owner = (
+        f"producer {transaction.producer_id}"
+        if name is None
+        else f"{safe(name)} (producer {transaction.producer_id})"
+    )
+    opened = "is open" if transaction.since is None else f"has been open for {age(now - transaction.since)}"
+    return (
+        f"The transaction of {owner} {opened} and holds back {counted(observed.waiting, 'offset')} from"
+        f" read_committed consumers. {_transaction_advice(transaction, finding, now)}"
+    )
+
+
+def _transaction_advice(transaction: OpenTransaction, finding: Finding, now: float) -> str:
+    """Explain a transaction's status and what to do. Only a hanging transaction gets the abort command."""
+    match transaction.verdict.status:
+        case TransactionStatus.LIVE:
+            return (
+                f"It is live: its producer can still commit it. {_describe_timeout(transaction, now)}"
+                " Wait, or check the producer. Do not abort it manually: that would break its atomicity."
+            )
+        case TransactionStatus.COMPLETING:
+            return (
+                f"It is completing ({safe(transaction.state or '')}), but the coordinator has not written the marker"
+                " yet. Check that the partition has a leader and enough in-sync replicas. Do not abort it manually."
+            )
+        case TransactionStatus.UNKNOWN:
+            return (
+                f"Cannot tell if it is live or hanging: {safe(transaction.verdict.reason or '')}."
+                " Do not abort it manually: that would break the atomicity of a live transaction."
+            )
+        case TransactionStatus.HANGING:
+            return (
+                "It is hanging: no coordinator will end it. Aborting it permanently hides its records on this"
+                " partition from read_committed consumers, even if it was committed on other partitions. To abort"
+                " it, stop its producer, check that it is still hanging, then run: kafka-transactions.sh"
+                f" --bootstrap-server … abort --topic {safe(finding.topic or '')} --partition {finding.partition}"
+                f" --start-offset {transaction.offset}"
+            )
+
+
+def _describe_timeout(transaction: OpenTransaction, now: float) -> str:
+    """Return a sentence that says when the coordinator will abort an open transaction."""
+    if transaction.since is None or transaction.timeout_s is None:
+        return "The coordinator aborts it when it times out."
+    if transaction.timeout_s >= _NO_TIMEOUT_S:
+        return "It has no timeout."
+    left_s = transaction.since + transaction.timeout_s - now
+    if left_s <= 0:
+        return "It has timed out, so the coordinator is about to abort it."
+    return f"It times out in {age(left_s)}, and the coordinator then aborts it."
+
+
+def _explain_throughput(observed: ThroughputEvidence, finding: Finding) -> str:
+    """Explain lag caused by a hot partition, too few members or slow consumers, comparing the two rates."""
+    rates = f"Producers write {rate(observed.written)} records per second and the group consumes {rate(observed.read)}"
+    if finding.cause is LagCause.HOT_PARTITION:
+        share = (
+            ""
+            if observed.share is None
+            else f"This partition receives {observed.share:.0%} of the topic's records. "
+        )
+        key_phrase = "the same key" if finding.key is None else f"the key {_format_key(finding.key)}"
+        key = (
+            ""
+            if observed.key_share is None
+            else f" {observed.key_share:.0%} of the records have {key_phrase}."
+        )
+        return f"{share}{rates}.{key}"
+    size = f"{counted(observed.members, 'member')} for {counted(observed.partitions, 'partition')}"
+    if finding.cause is LagCause.TOO_FEW_MEMBERS:
+        needed = (
+            ""
+            if observed.needed is None
+            else f" At this rate, the group needs {observed.needed} members to keep up."
+        )
+        return f"{rates}, with {size}.{needed}"
+    return f"{rates}, with {size}. Adding members would not help."
+
+
+def _format_key(key: bytes) -> str:
+    """Decode a record key for display, and truncate it if it is too long."""
+    text = safe(key[: _MAX_KEY_LENGTH + 1].decode("utf-8", "backslashreplace"))
+    return text if len(text) <= _MAX_KEY_LENGTH else f"{text[:_MAX_KEY_LENGTH]}…"
+
+
+def _explain_lost_records(observed: LostRecordsEvidence, now: float) -> str:
+    """Explain that retention has deleted, or is about to delete, records that were not consumed."""
+    if observed.count:
+        older = "" if observed.older_than is None else f" older than {age(now - observed.older_than)}"
+        records = counted(observed.count, "record")
+        return f"{records}{older} {_was_or_were(observed.count)} deleted before being consumed."
+    if observed.deleted_at is None:
+        return (
+            "No records are lost yet, but the first unconsumed record is among the oldest, and the partition has"
+            " nearly reached retention.bytes."
+        )
+    time_left = age(max(0.0, observed.deleted_at - now))
+    return f"No records are lost yet, but retention may delete the first unconsumed record in {time_left}."
+
+
+def _was_or_were(count: int) -> str:
+    return "was" if count == 1 else "were"
+
+
+def lag_start_time(facts: GroupFacts, findings: Sequence[Finding]) -> float | None:
+    """Return when the group began to lag, or None if there are no findings or the time is unknown.
+
+    This is the earliest start time of any finding, or else the timestamp of the oldest unconsumed record.
+    """
+    known = [finding.since for finding in findings if finding.since is not None]
+    unread = [
+        part.unread.at for part in facts.parts if part.unread is not None and part.unread.at is not None
+    ]
+    return min(known or (at for at in unread if at <= facts.now), default=None) if findings else None
+
+
+def pending_diagnosis_message(facts: GroupFacts) -> str:
+    """Return the message shown while the group is still being observed, with its lag and the time remaining."""
+    lag = sum(part.lag for part in facts.parts)
+    backlog = f"{counted(lag, 'record')} {_waiting_phrase(lag)}. " if lag else ""
+    return f"{backlog}The diagnosis will be ready within {age(max(1.0, MAX_INSPECTION_S - facts.watched_s))}."
+
+
+def no_cause_message(facts: GroupFacts) -> str:
+    """Return the message shown when no cause was found.
+
+    It says that the group is not lagging, or why its lag or the cause of the lag is unknown.
+    """
+    lag = sum(part.lag for part in facts.parts)
+    backlog = f"{counted(lag, 'record')} {_waiting_phrase(lag)}"
+    if lag and facts.is_empty:
+        return f"The group has no members, and {backlog}."
+    if all(part.lag <= 1 for part in facts.parts) and is_off_by_one(facts):
+        return (
+            "The consumers seem to commit the offset of the last processed record instead of the next one: every"
+            " partition stops one offset before its end. If so, nothing is waiting, but a restart processes these"
+            " records again. Commit the offset plus one."
+        )
+    if lag and facts.unknown:
+        return f"It is unknown why {backlog}."
+    if lag and is_inconclusive(facts):
+        return f"The group was not observed for long enough to tell why {backlog}."
+    if paused := next((part for part in facts.parts if has_paused(part, facts.now)), None):
+        where, for_s = (
+            f"{safe(paused.topic)}-{paused.index}",
+            facts.now - (paused.stalled_since(facts.now) or 0.0),
+        )
+        return f"The cause is still unknown. The offset of {where} has not moved for {age(for_s)}, and {backlog}."
+    if lag:
+        return f"No cause was found. The group is consuming, and {backlog}."
+    if facts.is_awaited or any(part.committed is not None and part.end is None for part in facts.parts):
+        return "The lag is unknown: a broker did not return the offsets."
+    if facts.is_partial:
+        return "The lag is unknown: you are not authorized to describe all of the group's topics."
+    if all(part.committed is None for part in facts.parts):
+        return (
+            uncommitted_partitions_message(facts)
+            or "The group has no committed offsets on topics that you can describe."
+        )
+    where = " on the topics that you can describe" if facts.is_empty and not facts.knows_past else ""
+    return uncommitted_partitions_message(facts) or f"The group is not lagging{where}."
+
+
+def uncommitted_partitions_message(facts: GroupFacts) -> str | None:
+    """Return a caveat about non-empty partitions without committed offsets, or None if there are none."""
+    uncommitted = sum(
+        part.committed is None and part.begins_at is None and (part.end or 0) > (part.start or 0)
+        for part in facts.parts
+    )
+    if not uncommitted:
+        return None
+    return (
+        f"No offsets are committed for {counted(uncommitted, 'non-empty partition')}. The consumers may be waiting"
+        " for new records (auto.offset.reset=latest), stuck on the first record (earliest), or"
+        " storing offsets elsewhere."
+    )

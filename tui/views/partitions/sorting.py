@@ -1,0 +1,120 @@
+"""Sorts partitions by a column other than the topic name, keeping the first 10,000."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Final
+
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.tui.lists.ordering import KeyOrder, smallest_entries
+from ktui.tui.lists.partition_health import out_of_sync_counts, severity_ranks
+from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
+from ktui.tui.lists.slices import Steps
+from ktui.tui.views.partitions.rows import SIZE
+
+PartitionSortKey = Callable[[Topic], Sequence[int]]
+OrderEntry = tuple[int, str, int]
+"""A sort value, a topic name and a partition index."""
+
+SORTS: Final[dict[str, PartitionSortKey]] = {
+    "health": severity_ranks,
+    "leader": lambda topic: column(topic.table, Column.LEADER),
+    "isr": lambda topic: [-missing for missing in out_of_sync_counts(topic)],
+    "epoch": lambda topic: [-epoch for epoch in column(topic.table, Column.LEADER_EPOCH)],
+}
+"""The sort key of each column, which returns one value per partition of a topic, sorted ascending.
+
+Sorting by topic needs no key, because the index is already in that order.
+"""
+
+GREATEST_FIRST: Final = frozenset({"health", "epoch", SIZE})
+_BATCH_SIZE: Final = 500
+
+
+class OrderedPartitions:
+    """A fixed ordering of partitions whose data is looked up in the current topics.
+
+    A partition that no longer exists falls back to its topic at the time of sorting.
+    """
+
+    def __init__(self, order: KeyOrder[TopicPartition], then: TopicMap, now: TopicMap) -> None:
+        self._order = order
+        self._sorted_topics = then
+        self._current_topics = now
+
+    @property
+    def count(self) -> int:
+        return len(self._order.keys)
+
+    def at(self, row: int) -> tuple[Topic, int]:
+        """Return the topic and the partition index at a row."""
+        name, index = self._order.keys[row]
+        topic = self._current_topics.get(name)
+        if topic is None or index >= topic.partition_count:
+            topic = self._sorted_topics.get(name)
+        assert topic is not None
+        return topic, index
+
+    def row_of(self, key: TopicPartition) -> int | None:
+        """Return the row of a partition, or None if it is not listed."""
+        return self._order.row_of(key)
+
+    def over(self, topics: TopicMap) -> OrderedPartitions:
+        """Return the same ordering backed by newer topics."""
+        return OrderedPartitions(self._order, self._sorted_topics, topics)
+
+
+def size_sort_key(sizes: DiskSizes, broker: int | None) -> PartitionSortKey:
+    """Return a sort key that puts the largest partitions first, and unknown sizes after empty partitions.
+
+    The sizes are those of the replicas on `broker`, or of the leaders if it is None.
+    """
+
+    def key(topic: Topic) -> Sequence[int]:
+        broker_ids = (
+            column(topic.table, Column.LEADER) if broker is None else [broker] * topic.partition_count
+        )
+        replica_sizes = (
+            sizes.of_replica(broker_id, topic.name, index) for index, broker_id in enumerate(broker_ids)
+        )
+        return [1 if size is None else -size for size in replica_sizes]
+
+    return key
+
+
+def sort_partitions(
+    index: PartitionIndex, topics: TopicMap, order: str | PartitionSortKey, *, is_reversed: bool
+) -> Steps[OrderedPartitions]:
+    """Incrementally sort the partitions of an index by a column of `SORTS` or by a key function."""
+    batches = _sort_entry_batches(
+        index, SORTS[order] if isinstance(order, str) else order, -1 if is_reversed else 1
+    )
+    found: list[OrderEntry] = yield from smallest_entries(batches)
+    return OrderedPartitions(KeyOrder([(name, number) for _, name, number in found]), topics, topics)
+
+
+def _sort_entry_batches(
+    index: PartitionIndex, key: PartitionSortKey, sign: int
+) -> Iterator[list[OrderEntry]]:
+    """Yield batches of sort entries for the partitions of an index. A `sign` of -1 reverses the order."""
+    batch: list[OrderEntry] = []
+    for topic, indexes in _partitions_by_topic(index):
+        values = key(topic)
+        batch.extend((sign * values[number], topic.name, number) for number in indexes)
+        if len(batch) >= _BATCH_SIZE:
+            yield batch
+            batch = []
+    yield batch
+
+
+def _partitions_by_topic(index: PartitionIndex) -> Iterator[tuple[Topic, Iterable[int]]]:
+    """Yield each topic of the index with the numbers of its included partitions."""
+    if isinstance(index, AllPartitions):
+        for topic in index.topics:
+            yield topic, range(topic.partition_count)
+    elif isinstance(index, SelectedPartitions):
+        for part in index.parts:
+            yield from zip(part.topics, part.indexes, strict=True)

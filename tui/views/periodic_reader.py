@@ -1,0 +1,113 @@
+"""Repeats a request on the feed's thread for as long as a view needs its result."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING, Final, Generic, TypeVar
+
+from textual.widget import Widget
+
+from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.errors import AdapterError
+from ktui.aliases import method_aliases
+from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.connect import LiveCluster
+
+T = TypeVar("T")
+MAX_RETRY_INTERVAL_S: Final = 10.0
+"""The longest wait before a failed request is retried, regardless of its normal period."""
+
+
+@method_aliases(keep_fresh="refresh_if_due", make_stale="invalidate")
+class PeriodicReader(Generic[T]):
+    """A cache for the result of one request, which is repeated when the owning view finds it out of date.
+
+    `value` holds the last successful result. `error` holds the error of the last request, or None if it
+    succeeded.
+    """
+
+    def __init__(
+        self,
+        state: ConsoleState,
+        owner: Widget,
+        changed: Callable[[], None],
+        ask: Callable[[LiveCluster], Awaitable[T]],
+        *,
+        period_s: float,
+        rests: float = 0.0,
+    ) -> None:
+        """Create a reader that runs `ask` on the feed's thread and calls `changed` after each attempt.
+
+        `rests` throttles requests that are expensive for brokers: the period is at least `rests` times the
+        duration of the last request.
+        """
+        self._state = state
+        self._owner = owner
+        self._on_change = changed
+        self._fetch = ask
+        self._period_s = period_s
+        self._duration_factor = rests
+        self._last_duration_s = 0.0
+        self._requested_at: float | None = None
+        self._refreshes = state.refreshes
+        self._is_in_flight = False
+        self.value: T | None = None
+        self.error: AdapterError | None = None
+        self._failing_since = 0.0
+        self._received_at: float | None = None
+
+    def refresh_if_due(self) -> None:
+        """Start a background request if the period has elapsed or the user has requested a refresh.
+
+        Does nothing while a request is in flight, the console is paused or the brokers are not loaded yet.
+        """
+        state, now = self._state, self._state.monotonic()
+        period_s = max(self._period_s, self._duration_factor * self._last_duration_s)
+        period_s = period_s if self.error is None else min(period_s, MAX_RETRY_INTERVAL_S)
+        period_s *= max(1.0, state.pace)
+        is_refresh_requested = self._refreshes != state.refreshes
+        is_fresh = (
+            self._requested_at is not None
+            and now - self._requested_at < period_s
+            and not is_refresh_requested
+        )
+        if self._is_in_flight or is_fresh or state.is_paused or not state.newest.brokers_loaded:
+            return
+        self._requested_at, self._refreshes, self._is_in_flight = now, state.refreshes, True
+        self._owner.run_worker(
+            self._run_request(), group=f"fresh-{id(self)}", exclusive=True, exit_on_error=False
+        )
+
+    def invalidate(self) -> None:
+        """Make the next refresh due immediately, for example because the request has changed. The value is kept."""
+        self._requested_at = None
+
+    def age_s(self) -> float | None:
+        """Return the seconds since the last successful request, or None if there has been none."""
+        return None if self._received_at is None else self._state.monotonic() - self._received_at
+
+    def faults(self, what: str, where: str = "cluster") -> tuple[ReadFailure, ...]:
+        """Return a read failure if the last request failed and `value` is therefore stale.
+
+        Returns an empty tuple if there is no value, because the view's empty text then shows the error.
+        """
+        if self.error is None or self.value is None:
+            return ()
+        return (ReadFailure(what, where, str(self.error), self._failing_since),)
+
+    async def _run_request(self) -> None:
+        """Run the request on the feed's thread, store its result or error, and notify the owner."""
+        started_at = self._state.monotonic()
+        try:
+            self.value, self.error = await run_on_feed(self._state.feed, self._fetch), None
+            self._received_at = self._state.monotonic()
+        except AdapterError as error:
+            if self.error is None:
+                self._failing_since = self._state.now()
+            self.error = error
+        finally:
+            self._is_in_flight, self._last_duration_s = False, self._state.monotonic() - started_at
+        self._on_change()

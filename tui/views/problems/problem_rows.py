@@ -1,0 +1,162 @@
+"""The table that lists problems of every kind."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Sequence
+from math import isinf
+from typing import Final
+
+from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
+from ktui.tui.problems.lines import HintLookup, next_step_runs, short_effect
+from ktui.tui.text.formats import UNKNOWN, age
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import TimeFormatter
+from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width
+
+BARS_MIN_WIDTH: Final = 140
+"""The table width from which each row has a duration bar on a shared time axis."""
+BAR_WIDTH: Final = 36
+_DAY_S: Final = 86_400.0
+SPANS_S: Final = (300.0, 900.0, 3_600.0, 6 * 3_600.0, _DAY_S, 7 * _DAY_S)
+_MIN_TITLE_WIDTH: Final = 27
+_SCROLLBAR_WIDTH: Final = 1
+_SINCE: Final = ColumnSpec("since", "SINCE", 8)
+_IMPACT: Final = ColumnSpec("does", "IMPACT", 26, min_width=16, grow=True, max_width=70, rank=1)
+"""The impact column, which is dropped first when space is short.
+
+The impact is repeated below the table, whereas the next step appears nowhere else in the list.
+"""
+_NEXT: Final = ColumnSpec("next", "NEXT", 14, grow=True, max_width=28)
+
+
+def listed_problems(problems: ProblemsSnapshot, name_filter: NameFilter) -> Sequence[Problem]:
+    """Return the problems that get a row: the root causes, or every match if there is a filter.
+
+    Without a filter, a problem that another one explains appears only in the details of its cause.
+    """
+    if name_filter.is_empty:
+        return [problem for problem in problems.problems if problem.explained_by is None]
+    return [problem for problem in problems.problems if name_filter.matches(problem_title(problem))]
+
+
+def axis_span(problems: Sequence[Problem], now: float) -> float:
+    """Return the shortest span in seconds for the time axis that includes the start of most problems."""
+    ages = sorted(now - problem.since for problem in problems if problem.since is not None)
+    median_age = ages[len(ages) // 2] if ages else 0.0
+    return next((span for span in SPANS_S if span > 1.2 * median_age), SPANS_S[-1])
+
+
+def columns(room: int, axis: str = "") -> tuple[ColumnSpec, ...]:
+    """Return the columns for a table that is `room` cells wide. `axis` is the heading of the duration bars."""
+    name = ColumnSpec("what", "PROBLEM", max(_MIN_TITLE_WIDTH, min(44, room // 4)))
+    bar = (ColumnSpec("bar", axis, BAR_WIDTH),) if room >= BARS_MIN_WIDTH else ()
+    return (_SINCE, name, _IMPACT, *bar, _NEXT)
+
+
+def axis_title(times: TimeFormatter, now: float, span_s: float) -> str:
+    """Format the start and end of the time axis, such as `13:45      14:00`. A start days ago is shown as a date."""
+    begin = now - span_s
+    begins = times.clock(begin)[:5] if span_s < _DAY_S else times.short(begin, now)
+    ends = times.clock(now)[:5]
+    return f"{begins}{ends:>{BAR_WIDTH - len(begins)}}"
+
+
+class ProblemListRows:
+    """A table model with one row per problem, keyed by the problem's key."""
+
+    def __init__(
+        self,
+        problems: Sequence[Problem],
+        room: int,
+        times: TimeFormatter,
+        now: float,
+        key: HintLookup,
+        put_off_until: Callable[[str], float],
+    ) -> None:
+        self.problems = problems
+        self._width, self._columns = room, columns(room)
+        placed = lay_out(self._columns, room - GUTTER - _SCROLLBAR_WIDTH)
+        self._impact_width = next((column.width for column in placed if column.spec is _IMPACT), None)
+        self._times, self._now, self._key_hint, self._snoozed_until = times, now, key, put_off_until
+        self._span_s = axis_span(problems, now)
+        self._index = {problem.key: index for index, problem in enumerate(problems)}
+
+    @property
+    def count(self) -> int:
+        return len(self.problems)
+
+    @property
+    def axis(self) -> str:
+        """Return the heading of the duration bar column."""
+        return axis_title(self._times, self._now, self._span_s)
+
+    def row(self, index: int) -> Row:
+        problem = self.problems[index]
+        tone = Tone.MUTED if problem.is_put_off else SEVERITY_TONE[problem.severity]
+        cells: dict[str, TextRun | Line] = {
+            "since": TextRun(_format_start_time(problem, self._times, self._now), Tone.MUTED),
+            "what": TextRun(fit_problem_title(problem, self._columns[1].width), tone),
+            "does": TextRun(
+                short_effect(problem.effect, self._impact_width) or safe(problem.reason or ""),
+                _impact_tone(problem),
+            ),
+            "bar": TextRun(duration_bar(problem, self._now, self._span_s), tone),
+            "next": self._snooze_cell(problem) if problem.is_put_off else self._next_step_cell(problem),
+        }
+        symbol = TextRun(SEVERITY_SIGN[problem.severity], tone)
+        return Row(problem.key, tuple(cells[column.key] for column in self._columns), sign=symbol)
+
+    def _snooze_cell(self, problem: Problem) -> TextRun:
+        """Format the remaining snooze time, or the key to unsnooze if the snooze has no end."""
+        until = self._snoozed_until(problem.key)
+        text = (
+            f"{self._key_hint('put-off')} unsnooze" if isinf(until) else f"snoozed {age(until - self._now)}"
+        )
+        return TextRun(text, Tone.MUTED)
+
+    def _next_step_cell(self, problem: Problem) -> Line:
+        """Format the suggested next step, shortened in a narrow table where the row already names the broker to
+        start.
+        """
+        runs = next_step_runs(problem, self._key_hint)
+        is_long = cell_width(runs) > _NEXT.width and self._width < BARS_MIN_WIDTH
+        if not is_long or problem.next not in (SuggestedAction.START, SuggestedAction.UNREGISTER):
+            return runs
+        if problem.start_first:
+            return (TextRun(f"start {','.join(map(str, problem.start_first))} first"),)
+        if problem.kind is ProblemKind.NO_CONTROLLER:
+            return (TextRun("restore quorum"),)
+        return (TextRun("start brokers" if problem.kind is ProblemKind.CLUSTER_UNREACHABLE else "start it"),)
+
+    def index_of(self, key: Hashable) -> int | None:
+        return self._index.get(key) if isinstance(key, str) else None
+
+
+def _impact_tone(problem: Problem) -> Tone:
+    """Return the tone of the impact cell, which is muted for problems that are snoozed or only informational."""
+    return Tone.MUTED if problem.is_put_off or not problem.counts else Tone.NORMAL
+
+
+def _format_start_time(problem: Problem, times: TimeFormatter, now: float) -> str:
+    """Format the time at which a problem began, or return `earlier` if it already existed at the first check."""
+    if problem.since is None:
+        return UNKNOWN
+    return "earlier" if problem.is_at_least else times.short(problem.since, now)
+
+
+def duration_bar(problem: Problem, now: float, span_s: float) -> str:
+    """Draw a bar from the start of a problem to now, on an axis of `span_s` seconds.
+
+    The time before the bar is dotted if the problem may have begun earlier.
+    """
+    if problem.since is None:
+        return ""
+    cells = max(1, min(BAR_WIDTH, round(BAR_WIDTH * (now - problem.since) / span_s)))
+    return ("╌" if problem.is_at_least else " ") * (BAR_WIDTH - cells) + "━" * cells

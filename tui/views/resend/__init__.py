@@ -1,0 +1,5 @@
+"""The form that resends a record, optionally after editing it.
+
+`opening.py` loads the record and opens the form in `form.py`. `form.py` marks the edited fields, and
+`preview.py` describes the differences and the groups that will consume the record twice.
+"""

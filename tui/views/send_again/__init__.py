@@ -1,5 +1,0 @@
-"""The form that resends a record, optionally after editing it.
-
-`opening.py` loads the record and opens the form in `form.py`. `fields.py` marks the edited fields, and
-`preview.py` describes the differences and the groups that will consume the record twice.
-"""
