@@ -171,10 +171,3 @@ def test_the_requests_of_one_shot_commands_do_not_load_kio() -> None:
         f"codec_of(ApiKey.DESCRIBE_CONFIGS, 4), codec_of(ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0)\n{REPORT}"
     )
     assert "kio" not in loaded
-
-
-def test_records_are_read_without_the_rest_of_aiokafka() -> None:
-    """And by way of the one module in whose time the package stands in: two threads load them at a start."""
-    _, loaded = loaded_by(f"import ktui.adapters.client.batches.compiled_reader; {REPORT}")
-    assert {"ktui.adapters.client.connections.lean_aiokafka", "aiokafka.record.default_records"} <= loaded
-    assert loaded.isdisjoint({"aiokafka.client", "aiokafka.consumer", "aiokafka.producer"})

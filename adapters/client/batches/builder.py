@@ -10,7 +10,7 @@ import time
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.lean_aiokafka import calc_crc32c
+from ktui.adapters.client.connections.aiokafka_imports import calc_crc32c
 from ktui.adapters.client.protocol.compression import GZIP, ZSTD, compress
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 

@@ -55,7 +55,7 @@ from ktui.adapters.common.login_backoff import Clock
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
-    from ktui.adapters.client.connections.lean_aiokafka import AIOKafkaConnection
+    from ktui.adapters.client.connections.aiokafka_imports import AIOKafkaConnection
 
 __all__ = ["MAX_RESPONSE_BYTES", "Connection", "ConnectionOpener"]
 

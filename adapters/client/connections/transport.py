@@ -16,15 +16,15 @@ from ktui.adapters.authentication.kerberos import KerberosAuthenticator
 from ktui.adapters.authentication.oauth import OAuthAuthenticator, TokenError
 from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
 from ktui.adapters.authentication.token_source import TokenSource
-from ktui.adapters.client.connections.dial import DialProgress
-from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
-from ktui.adapters.client.connections.lean_aiokafka import (
+from ktui.adapters.client.connections.aiokafka_imports import (
     AbstractTokenProvider,
     AIOKafkaConnection,
     CorrelationIdError,
     KafkaConnectionError,
     KafkaError,
 )
+from ktui.adapters.client.connections.dial import DialProgress
+from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.reasons import UnexpectedBytesError, describe_disconnect
 from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions

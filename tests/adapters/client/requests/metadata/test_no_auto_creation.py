@@ -77,4 +77,4 @@ def test_metadata_requests_are_made_in_one_place() -> None:
 
 
 def test_the_scan_sees_something() -> None:
-    assert any(file.name == "lean_aiokafka.py" and module == "aiokafka.conn" for file, module in imports())
+    assert any(file.name == "aiokafka_imports.py" and module == "aiokafka.conn" for file, module in imports())
