@@ -33,8 +33,8 @@ from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
 __all__ = [
     "BATCH_BYTES", "TRANSACTION_TIMEOUT", "AdminLinks", "BatchWriter", "Open", "ProducerId", "RecordWriter",
-    "add_partitions", "batch_bytes", "coordinator_of", "end_transaction", "is_authorized_for", "new_producer", "produce",
-    "refusal_of",
+    "add_partitions", "batch_bytes", "coordinator_of", "end_transaction", "is_authorized_for", "new_producer",
+    "produce", "refusal_of",
 ]  # fmt: skip
 
 Open = Callable[[int], Awaitable[Connection]]

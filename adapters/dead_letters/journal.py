@@ -14,7 +14,7 @@ import contextlib
 import fcntl
 import json
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 from hashlib import sha256
@@ -23,6 +23,7 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.reader import OffsetOutOfRangeError
+from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import AuthorizationError, ConfigError
 from ktui.adapters.dead_letters.letter import LetterId
 from ktui.adapters.dead_letters.topic_log import TopicAccess, TopicLog
@@ -193,24 +194,17 @@ class Journal:
                 ]
         if self.sent.last is not None:
             entries.append(_serialize_batch(self.sent.last))
-        temporary = self._path.with_suffix(".new")
-        _write_entries(temporary, "w", *entries)
-        temporary.replace(self._path)
-        directory = os.open(self._path.parent, os.O_RDONLY)
-        try:
-            os.fsync(directory)
-        finally:
-            os.close(directory)
+        write_atomically(self._path, _json_lines(entries))
 
     def begin(self, batch: JournalBatch) -> None:
         """Record a batch as pending, before its outcome is known."""
-        _write_entries(self._path, "a", _serialize_batch(batch))
+        _append_entry(self._path, _serialize_batch(batch))
         self.sent.last = batch
 
     def end(self, *, is_stored: bool) -> None:
         """Record whether the pending batch was stored."""
         self.sent.resolve_pending(is_stored=is_stored)
-        _write_entries(self._path, "a", {"stored": is_stored})
+        _append_entry(self._path, {"stored": is_stored})
 
 
 def _serialize_batch(batch: JournalBatch) -> dict[str, object]:
@@ -222,9 +216,13 @@ def _serialize_batch(batch: JournalBatch) -> dict[str, object]:
     }
 
 
-def _write_entries(path: Path, mode: str, *entries: Mapping[str, object]) -> None:
-    """Write entries to a file as JSON lines and sync it to disk."""
-    with path.open(mode, encoding="ascii") as file:
-        file.writelines(json.dumps(entry, separators=(",", ":")) + "\n" for entry in entries)
+def _append_entry(path: Path, entry: Mapping[str, object]) -> None:
+    """Append an entry to a file and sync it to disk."""
+    with path.open("ab") as file:
+        file.write(_json_lines([entry]))
         file.flush()
         os.fsync(file.fileno())
+
+
+def _json_lines(entries: Iterable[Mapping[str, object]]) -> bytes:
+    return "".join(json.dumps(entry, separators=(",", ":")) + "\n" for entry in entries).encode()

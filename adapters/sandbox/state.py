@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import os
 from dataclasses import asdict, field, replace
 from pathlib import Path
 from typing import Any, Final
 
+from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.aliases import method_aliases
@@ -128,10 +128,8 @@ def load_state(data_dir: Path) -> SandboxState | None:
 
 def save_state(data_dir: Path, state: SandboxState) -> None:
     """Write the state file atomically."""
-    path = data_dir / STATE_FILE
-    partial = path.with_suffix(f".{os.getpid()}.partial")
-    partial.write_text(json.dumps({"format": _FORMAT_VERSION, **asdict(state)}, indent=1), encoding="utf-8")
-    partial.replace(path)
+    text = json.dumps({"format": _FORMAT_VERSION, **asdict(state)}, indent=1)
+    write_atomically(data_dir / STATE_FILE, text.encode(), sync=False)
 
 
 def _parse_state(raw: dict[str, Any]) -> SandboxState:

@@ -14,6 +14,7 @@ from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
 from ktui.adapters.changes.audit import default_state_folder
+from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
 
 log = logging.getLogger(__name__)
@@ -77,13 +78,9 @@ class WatchStateStore:
 
     def write(self, name: str, document: object) -> bool:
         """Replace a JSON file atomically and return whether that worked. A full disk must not stop the watcher."""
-        path, temporary = self.folder / f"{name}.json", self.folder / f"{name}.new"
+        path = self.folder / f"{name}.json"
         try:
-            with temporary.open("w", encoding="ascii") as file:
-                file.write(json.dumps(document))
-                file.flush()
-                os.fsync(file.fileno())
-            temporary.replace(path)
+            write_atomically(path, json.dumps(document).encode())
         except OSError as error:
             self._failures[name] = f"{path} cannot be written: {_describe_os_error(error)}"
             return False

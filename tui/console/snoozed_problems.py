@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import logging
-import os
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
@@ -13,6 +12,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.changes.audit import default_state_folder
+from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.problems.model import Problem, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.aliases import method_aliases
@@ -136,13 +136,10 @@ class SnoozedProblems:
         clusters = dict(self._read())
         others = {key: value for key, value in clusters.get(self._cluster, {}).items() if key not in changed}
         clusters[self._cluster] = others | {key: self._entries[key] for key in changed & self._entries.keys()}
-        temporary = self._path.with_suffix(f".{os.getpid()}")
+        text = json.dumps({name: value for name, value in clusters.items() if value})
         try:
             self._path.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
-            temporary.write_text(
-                json.dumps({name: value for name, value in clusters.items() if value}), encoding="utf-8"
-            )
-            temporary.replace(self._path)
+            write_atomically(self._path, text.encode(), sync=False)
         except OSError as error:
             log.warning("cannot write %s: %s", self._path, error)
 

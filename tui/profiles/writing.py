@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import json
-import os
 import re
-import tempfile
 import tomllib
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
 
+from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_bytes
 
@@ -32,7 +31,7 @@ def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
         new = ("\n" if before and not before.endswith(b"\n") else "") + _format_profile(name, settings)
         after = before + new.replace("\n", newline).encode()
         tomllib.loads(decode_text_file(after, str(file)))
-        _write_atomically(file, after)
+        write_atomically(file, after, mode=0o600)
     except (OSError, ValueError, RecursionError) as error:
         reason = getattr(error, "strerror", None) or str(error)
         raise ConfigError(f"{file}: cannot save profile {name}: {reason}") from None
@@ -67,20 +66,3 @@ def _format_value(value: Any) -> str:
 def _format_key(name: str) -> str:
     """Format a TOML key, quoting it if necessary."""
     return name if _BARE_KEY.fullmatch(name) else json.dumps(name, ensure_ascii=False)
-
-
-def _write_atomically(file: Path, data: bytes) -> None:
-    """Replace a file's content atomically, following symbolic links and preserving its permissions."""
-    resolved = file.resolve()
-    descriptor, temp_path = tempfile.mkstemp(dir=resolved.parent, prefix=".config-")
-    try:
-        with os.fdopen(descriptor, "wb") as stream:
-            stream.write(data)
-            stream.flush()
-            os.fsync(stream.fileno())
-        if resolved.exists():
-            Path(temp_path).chmod(resolved.stat().st_mode & 0o777)
-        Path(temp_path).replace(resolved)
-    except BaseException:
-        Path(temp_path).unlink(missing_ok=True)
-        raise

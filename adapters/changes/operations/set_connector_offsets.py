@@ -64,7 +64,8 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
         for entry in change.offsets:
             current = before.get(entry.partition_key)
             if not entry.is_at(current):
-                yield f"{entry.partition_text}   {'none' if current is None else current.offset_text} → {entry.offset_text}"
+                current_text = "none" if current is None else current.offset_text
+                yield f"{entry.partition_text}   {current_text} → {entry.offset_text}"
 
     def body(self, change: SetConnectorOffsets) -> Secret:
         """Return the new offsets as the JSON request body."""

@@ -7,7 +7,7 @@ connection before the pool uses it.
 Some requests block a ZooKeeper-mode broker's request handler until ZooKeeper is back. `lane_connection.py` passes
 all of them through the guard in `blocking/`.
 
-aiokafka's connection class is the transport, and only `aiokafka_imports.py` imports it. `frame_reader.py` assembles each
-response in one buffer, because allocation was most of the cost of large responses. API versions are negotiated per
-connection, and `codec.py` can send any request that kio knows.
+aiokafka's connection class is the transport, and only `aiokafka_imports.py` imports it. `frame_reader.py`
+assembles each response in one buffer, because allocation was most of the cost of large responses. API versions
+are negotiated per connection, and `codec.py` can send any request that kio knows.
 """

@@ -109,7 +109,7 @@ class ReassignmentsView(TableView):
         name = TextRun("Reassignments", Tone.TITLE)
         if self._reassignments is None:
             return (name, TextRun("  not loaded", Tone.MUTED))
-        return (name, TextRun(f"  {moves.summary(self._reassignments, self._copy_rates)}", Tone.MUTED))
+        return (name, TextRun(f"  {rows.summary(self._reassignments, self._copy_rates)}", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
         """Return the notes next to the title, including the replication throttle if there is one."""
