@@ -165,7 +165,7 @@ class FeaturesChanged:
 
 @frozen
 class BrokersChanged:
-    """An event that lists all currently registered brokers. The reducer adds the missing ones."""
+    """An event that lists all currently registered brokers. The reducer marks other known brokers as missing."""
 
     stamp: Stamp
     brokers: Sequence[Broker]

@@ -30,11 +30,11 @@ QUICK_S = 2.0
 def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
     """Some seconds count as the minute after which a group that stands still is stuck."""
     monkeypatch.setattr(schedule, "START_S", 0.0)
-    for name in ("LEAST_ROUND_S", "LATE_ROUND_S", "TOLD_S"):
+    for name in ("MIN_CYCLE_S", "PRIORITY_CYCLE_S", "BACKGROUND_PUBLISH_DELAY_S"):
         monkeypatch.setattr(poller, name, 0.5)
-    for name in ("LEAST_S", "LATE_S"):
+    for name in ("MIN_WINDOW_S", "NORMAL_TIME_LAG_S"):
         monkeypatch.setattr(lag, name, QUICK_S)
-    for name in ("PATIENCE_S", "UNKNOWN_PATIENCE_S"):
+    for name in ("MIN_STALL_TIMEOUT_S", "DEFAULT_STALL_TIMEOUT_S"):
         monkeypatch.setattr(health, name, 2 * QUICK_S)
 
 
@@ -95,7 +95,7 @@ def test_a_group_whose_consumers_are_gone_is_critical(
     cluster: Sandbox, picture: Callable[[], ClusterState], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for module in (health, problems):
-        monkeypatch.setattr(module, "LATE_S", QUICK_S)
+        monkeypatch.setattr(module, "FAR_BEHIND_S", QUICK_S)
     with SickGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic()
         groups.write(name, {0: 5})

@@ -161,7 +161,7 @@ def _content_warnings(choice: SendBackSelection) -> Iterator[str]:
         yield (
             f"{format_letter_count(choice.without_headers)} will be sent without "
             "the application's headers. Those headers "
-            "exist only in the original records, which are deleted, unreadable or different."
+            "were only in the original records, which are gone, unreadable or do not match the dead letters."
         )
 
 

@@ -64,5 +64,5 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
         return None
 
     def proof(self, change: RestartConnector) -> Proof[bool]:
-        """Return a `Proof` that nothing is failed any more. A failed connector or task never recovers by itself."""
+        """Return a `Proof` that the connector and its tasks have left the FAILED state, which they never do unaided."""
         return Proof(True, partial(self.is_applied, change))

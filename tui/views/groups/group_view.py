@@ -128,7 +128,7 @@ class GroupView(TabbedView):
         if detail is None or (detail.seen is None and detail.parts is None and not detail.reason):
             return "The recording has no data for this group yet." if is_replay else "Loading…"
         if is_replay and self.tab == GroupTab.MEMBERS and detail.seen is None and not detail.reason:
-            return "The group's members were not recorded at this time."
+            return "The recording has no members for this group at this point."
         if not self.name_filter.is_empty:
             return self.name_filter.no_match_message
         if self.tab == GroupTab.MEMBERS:

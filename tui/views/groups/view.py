@@ -138,7 +138,7 @@ class GroupListView(DetailedTableView):
     def empty_text(self, model: RowModel) -> str:
         snapshot = self.state.groups
         if not snapshot.is_listed and self.state.player is not None:
-            return "No groups were recorded at this time."
+            return "The recording has no groups at this point."
         if not snapshot.is_listed:
             return "Loading consumer groups…"
         if not self.name_filter.is_empty:
