@@ -1,5 +1,5 @@
-# ktui as a container: podman build -t ktui . && podman run --rm -it ktui -b broker1:9092
-# Nothing secret belongs into the image: mount a client.properties, or pass secrets as podman secrets.
+# Build and run: podman build -t ktui . && podman run --rm -it ktui -b broker1:9092
+# Keep secrets out of the image. Mount a client.properties file, or use podman secrets.
 FROM docker.io/library/python:3.13-slim AS build
 WORKDIR /src
 COPY . .
