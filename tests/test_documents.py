@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import ast
+import doctest
+import importlib
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -102,6 +104,13 @@ def test_every_path_that_the_architecture_names_exists() -> None:
     ]
     assert len(named) > 30
     assert lost == []
+
+
+def test_the_examples_in_docstrings_run() -> None:
+    paths = [path.relative_to(ROOT).with_suffix("") for path in CODE if ">>> " in path.read_text()]
+    modules = [importlib.import_module(".".join(("ktui", *path.parts))) for path in paths]
+    assert modules
+    assert [module.__name__ for module in modules if doctest.testmod(module, verbose=False).failed] == []
 
 
 def test_all_documents_are_reached_from_the_readme() -> None:

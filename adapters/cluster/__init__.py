@@ -12,7 +12,7 @@ partitions and KRaft clusters more than a million, so the model is columnar:
 - A `ClusterSnapshot` is immutable and compared by identity.
 
 Unknown, not loaded, not permitted, stale and zero are five different states. A missing value is None, never 0, and
-a `Fault` gives the reason.
+a `ReadFailure` gives the reason.
 
 | Term | Meaning |
 |---|---|

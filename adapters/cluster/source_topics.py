@@ -42,7 +42,7 @@ class TopicDiff(NamedTuple):
     before: Topic | None
     after: Topic | None
     rows: bytes | None = None
-    """The packed rows whose leader or ISR changed (see `rows_in`), or None if more than that may have changed."""
+    """The rows whose leader or ISR changed, for `unpack_changed_rows`, or None if more may have changed."""
 
 
 @method_aliases(told="to_event")

@@ -348,7 +348,7 @@ class UpdatedTable(NamedTuple):
 
     table: bytes
     rows: bytes
-    """The changed rows, in the format that `partitions.rows_in` reads."""
+    """The changed rows, in the format that `unpack_changed_rows` reads."""
 
 
 def apply_leader_isr_changes(

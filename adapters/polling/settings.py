@@ -122,7 +122,7 @@ class SettingsPoller(Poller):
     def on_releases(self, releases: Iterable[str]) -> None:
         """Queue the skipped topics if any broker's release is strict about min.insync.replicas.
 
-        Old brokers can reject writes even when every replica is in sync (see `min_isr.py`).
+        Old brokers can reject writes even when every replica is in sync (see `cluster/min_isr.py`).
         """
         if not self._is_strict and any_strict_min_isr(releases):
             self._is_strict = True

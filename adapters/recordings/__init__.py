@@ -8,6 +8,6 @@ the file format.
 A replay is just another feed (`replay_feed.py`). It plays a `Tape`: a recording, a directory of recordings
 (`directories/`) or a metadata log directory. `derived/` stores groups, connectors and problems.
 
-Recordings contain the class and field names of `cluster/`, and the field names of groups, connectors and
+Recordings contain the class and field names of `adapters/cluster/`, and the field names of groups, connectors and
 problems. Read `stored_names.py` before renaming any of them.
 """

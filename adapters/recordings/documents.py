@@ -160,7 +160,7 @@ class StepsWriter:
         self.steps.append([at, "events", [encode_event(event, self.blobs) for event in events]])
 
     def add_rates(self, at: float, written: Any) -> None:
-        """Append a rates delta that `write_moment` encoded into this writer's blobs."""
+        """Append a rates delta that `encode_rates_delta` encoded into this writer's blobs."""
         self.steps.append([at, "rates", written])
 
     def add_shown(self, at: float, written: Any) -> None:

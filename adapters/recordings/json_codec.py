@@ -6,7 +6,7 @@ code of its own.
 
 When decoding, unknown fields are ignored and missing fields get their defaults. A bytes field is rejected
 unless it is known to mean the same in every process, because a partition table holds process-local numbers (see
-`tables`).
+`tables.py`).
 """
 
 from __future__ import annotations

@@ -33,7 +33,7 @@ class Tape(Protocol):
         """Return the start time of the last chapter that starts at or before `at`, or of the first if there is none."""
 
     def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
-        """Yield all steps from the chapter that starts at `chapter_at`, beginning with an `Opening`.
+        """Yield all steps from the chapter that starts at `chapter_at`, beginning with a `ChapterState`.
 
         `in_full_at` is the start of a later chapter. Before that chapter, a tape may yield only the steps that
         the timeline needs, followed by a `CatchUpStep`. Raises AdapterError if not even an initial state can be

@@ -51,7 +51,7 @@ def branch_path(union: list[Any], branch: Any, path: str) -> str:
 def format_avro_type(schema: Any) -> str:
     """Describe an Avro type in one line.
 
-    >>> type_text(["null", {"type": "int", "logicalType": "date"}])
+    >>> format_avro_type(["null", {"type": "int", "logicalType": "date"}])
     'null | int (date)'
     """
     match schema:

@@ -43,9 +43,9 @@ def json_schema_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Schem
 def format_json_schema_type(schema: Any) -> str:
     """Describe a JSON Schema's type and constraints in one line.
 
-    >>> type_text({"type": ["null", "integer"], "minimum": 0})
+    >>> format_json_schema_type({"type": ["null", "integer"], "minimum": 0})
     'null | integer, minimum 0'
-    >>> type_text({"type": "array", "items": {"$ref": "#/$defs/Item"}})
+    >>> format_json_schema_type({"type": "array", "items": {"$ref": "#/$defs/Item"}})
     'array of #/$defs/Item'
     """
     if isinstance(schema, bool):

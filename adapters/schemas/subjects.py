@@ -135,7 +135,7 @@ class SchemaVerdict:
 def format_ranges(numbers: Sequence[int]) -> str:
     """Format ascending numbers as comma-separated ranges.
 
-    >>> ranges_text((1, 2, 3, 5))
+    >>> format_ranges((1, 2, 3, 5))
     '1-3, 5'
     """
     ranges: list[list[int]] = []
@@ -150,9 +150,9 @@ def format_ranges(numbers: Sequence[int]) -> str:
 def subject_topic(subject: str) -> str | None:
     """Return the topic that a subject is named after under the standard subject name strategies, or None.
 
-    >>> topic_of("orders-value"), topic_of(":.eu:orders-key"), topic_of("orders-shop.Order")
+    >>> subject_topic("orders-value"), subject_topic(":.eu:orders-key"), subject_topic("orders-shop.Order")
     ('orders', 'orders', 'orders')
-    >>> topic_of("shop.Order"), topic_of("common-types.proto"), topic_of("common-v1")
+    >>> subject_topic("shop.Order"), subject_topic("common-types.proto"), subject_topic("common-v1")
     (None, None, None)
     """
     found = _TOPIC_SUBJECT.fullmatch(subject)

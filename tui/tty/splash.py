@@ -25,7 +25,7 @@ _is_visible: Final = threading.Event()
 def first_frame(name: str, words: str, charset: Charset = Charset.UNICODE) -> Iterator[None]:
     """Show a splash frame with the cluster's name and a status text while the `with` block loads the console.
 
-    Call `prepare` first. Keys typed in the meantime are buffered without echo, and Textual takes over when the
+    Call `terminal.prepare` first. Keys typed meanwhile are buffered without echo, and Textual takes over when the
     block ends. The terminal is restored if the block raises, or if a signal arrives before the console handles
     signals.
     """

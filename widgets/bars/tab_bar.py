@@ -119,7 +119,7 @@ class TabBar(LineWidget):
         return tuple(run for _, runs in arrange(self._tabs, self._current, width) for run in runs)
 
     def on_click(self, event: events.Click) -> None:
-        """Post `WatchTarget` for the clicked tab."""
+        """Post `Chosen` for the clicked tab."""
         end = 0
         for name, runs in arrange(self._tabs, self._current, self.size.width):
             end += cell_width(runs)

@@ -236,7 +236,7 @@ class TailLines(Widget, can_focus=True):
         self._top = min(max(self._top, self._cursor - height + 1, first), self._cursor, max_top)
 
     def _notify_moved(self) -> None:
-        """Redraw the widget and post `ActivatedTopic`."""
+        """Redraw the widget and post `Moved`."""
         self.redraw()
         self.post_message(self.Moved(self, self.cursor))
 

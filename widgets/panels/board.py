@@ -261,7 +261,7 @@ class PanelBoard(Widget, can_focus=True):
                     self.action_open()
 
     def _select(self, index: int) -> None:
-        """Select the item at `index`, and redraw and post `ActivatedTopic` if the selection changed."""
+        """Select the item at `index`, and redraw and post `Moved` if the selection changed."""
         self._has_user_selected = True
         if index != self._selected_index:
             self._selected_index = index

@@ -21,7 +21,7 @@ from ktui.adapters.cluster.problems.storage import DISK_WARNING_RATIO
 from ktui.adapters.common.errors import ConfigError, RequestError
 
 RunningReassignments = Mapping[TopicPartition, Reassignment]
-"""The reassignments in progress, as `running_moves` returns them."""
+"""The reassignments in progress, as `fetch_reassignments` returns them."""
 TopicSelection = Collection[str] | Mapping[str, Collection[int]]
 """Topic names, or a mapping from topic names to the selected partition indexes."""
 

@@ -1,6 +1,6 @@
 """Record batches: decoding those of a Fetch response, only as far as a search needs, and building new ones.
 
-Fetch is encoded, and its envelope decoded, by hand (`requests/fetch_wire.py`). Start with `record_batch.py`,
+Fetch is encoded, and its envelope decoded, by hand (`client/requests/fetch_wire.py`). Start with `record_batch.py`,
 which parses only the batch headers. A batch that lacks the bytes that every match must contain is skipped
 before any record is created. Its checksum is not verified, because that would cost more than the search. The
 other batches go to aiokafka's compiled reader (`compiled_reader.py`). The next fetch is in flight while the

@@ -32,7 +32,7 @@ def is_json(text: str) -> bool:
 def indent_json(text: str) -> list[str]:
     """Format valid JSON text as indented lines, preserving duplicate keys and the digits of numbers.
 
-    >>> laid_out('{"a":[1,{}],"b":1.0}')
+    >>> indent_json('{"a":[1,{}],"b":1.0}')
     ['{', '  "a": [', '    1,', '    {}', '  ],', '  "b": 1.0', '}']
     """
     lines: list[str] = []

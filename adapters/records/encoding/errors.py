@@ -21,7 +21,7 @@ class SchemaMismatchError(ValueError):
 def type_mismatch(what: str, path: str, content: object) -> SchemaMismatchError:
     """Build the error for a value at `path` that is not of the expected type `what`.
 
-    >>> str(expected("double", "items[1].price", "abc"))
+    >>> str(type_mismatch("double", "items[1].price", "abc"))
     'items[1].price: expected double, got "abc"'
     """
     text = json.dumps(content, ensure_ascii=False)

@@ -18,7 +18,7 @@ Terms:
     trace:id=4bf92f35…                                      a trace or correlation ID in the common headers
     partition=0,4-6
     time>=2026-11-23 13:00  time<-5m                        times, as in --from
-    .customer == "c42"  amount > 100  .items[].sku = B2     fields of JSON values, see `expression_text`
+    .customer == "c42"  amount > 100  .items[].sku = B2     fields of JSON values, see `parsing/json_field_syntax.py`
     "status": "failed"                                      a JSON field, as pasted from a record
 
 Spaces are allowed around operators. `==` is the same as `=`, and `!=` and `!~` negate. Invalid syntax is an error:

@@ -192,7 +192,7 @@ async def start_search(cluster: TailedCluster, spec: TailSpec, on_view: OnView) 
 async def open_search(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[tuple[Search, RecordQueue]]:
     """Run a search in the background for the duration of the context, yielding it and its queue of matches.
 
-    This is the counterpart of `handed_over`. Unconsumed matches can still be read from the queue afterwards.
+    This is the counterpart of `stream_tail`. Unconsumed matches can still be read from the queue afterwards.
     """
     receiver = RecordQueue()
     search = Search(cluster, SearchContext(with_rack(spec, cluster.target), receiver))

@@ -72,7 +72,7 @@ class ZkSession(Protocol):
         """
 
     async def read_many(self, paths: Sequence[str]) -> bytes:
-        """Read up to a few thousand znodes, and return the raw response for `nodes_of` to decode."""
+        """Read up to a few thousand znodes, and return the raw response for `decode_nodes` to decode."""
 
     async def watch_tree(self, path: str) -> bool:
         """Set a persistent recursive watch on `path`. Return False if the server is older than 3.6 and cannot.

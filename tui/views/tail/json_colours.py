@@ -15,7 +15,7 @@ _TONES: Final = {"name": Tone.ACCENT, "text": Tone.GOOD, "other": Tone.NUMBER}
 
 
 def highlight_json(text: str) -> Line:
-    """Colour the keys, strings and other values in one line of JSON, as formatted by `laid_out`."""
+    """Colour the keys, strings and other values in one line of JSON, as formatted by `indent_json`."""
     runs: list[TextRun] = []
     end = 0
     for token in _TOKEN.finditer(text):
