@@ -65,6 +65,56 @@ _AWS_PACKAGE: Final = "aws_msk_iam_sasl_signer"
 _HANDLER: Final = "sasl.login.callback.handler.class"
 
 
+def read_security(path: str | Path) -> Security:
+    """Read the TLS and SASL settings from a client.properties file.
+
+    Raises ConfigError with the file, line, key and reason. The message never contains a secret.
+    """
+    entries, as_java = read_properties_variants(path)
+    security = replace(
+        security_from_properties(_java_values(entries, str(path))), reread=partial(read_security, path)
+    )
+    if as_java is None or not isinstance(security.login, PasswordLogin):
+        return security
+    try:
+        other = parse_sasl_login(_java_values(as_java, str(path)))
+    except ConfigError:
+        return security
+    if other == security.login or not isinstance(other, PasswordLogin):
+        return security
+    return replace(security, login=replace(security.login, other=other))
+
+
+def parse_security(text: str, what: str) -> Security:
+    """Parse TLS and SASL settings from properties text. `what` names the source in error messages."""
+    return security_from_properties(_java_values(parse_properties(text, what), what))
+
+
+def _java_values(entries: Mapping[str, PropertyEntry], what: str) -> PropertyValues:
+    """Translate the entries to Java's property names, and wrap them for typed access."""
+    return PropertyValues(with_java_names(entries, what), what)
+
+
+def security_from_properties(properties: PropertyValues) -> Security:
+    """Build the TLS and SASL settings from parsed properties. Raises ConfigError if they are invalid."""
+    protocol = properties.one_of("security.protocol", SecurityProtocol, SecurityProtocol.PLAINTEXT)
+    return Security(
+        protocol=protocol,
+        login=parse_sasl_login(properties) if protocol.has_sasl else None,
+        tls=parse_tls_settings(properties)
+        if protocol.has_tls
+        else TlsSettings(reread=partial(parse_tls_settings, properties)),
+    )
+
+
+def read_rack(path: str | Path) -> str | None:
+    """Return the `client.rack` property of a file, or None if it is not set.
+
+    Brokers use the rack to offer a nearby replica to fetch from. Raises ConfigError if the file cannot be read.
+    """
+    return PropertyValues(read_properties(path), str(path)).text("client.rack")
+
+
 def parse_sasl_login(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogin | KerberosLogin:
     """Build the SASL credentials from the `sasl.*` properties.
 
@@ -233,53 +283,3 @@ def _reject_unsupported_oauth(properties: PropertyValues, options: Mapping[str, 
 def _simple_class_name(name: str | None) -> str:
     """Return a Java class name without its package."""
     return (name or "").rpartition(".")[2]
-
-
-def read_security(path: str | Path) -> Security:
-    """Read the TLS and SASL settings from a client.properties file.
-
-    Raises ConfigError with the file, line, key and reason. The message never contains a secret.
-    """
-    entries, as_java = read_properties_variants(path)
-    security = replace(
-        security_from_properties(_java_values(entries, str(path))), reread=partial(read_security, path)
-    )
-    if as_java is None or not isinstance(security.login, PasswordLogin):
-        return security
-    try:
-        other = parse_sasl_login(_java_values(as_java, str(path)))
-    except ConfigError:
-        return security
-    if other == security.login or not isinstance(other, PasswordLogin):
-        return security
-    return replace(security, login=replace(security.login, other=other))
-
-
-def parse_security(text: str, what: str) -> Security:
-    """Parse TLS and SASL settings from properties text. `what` names the source in error messages."""
-    return security_from_properties(_java_values(parse_properties(text, what), what))
-
-
-def _java_values(entries: Mapping[str, PropertyEntry], what: str) -> PropertyValues:
-    """Translate the entries to Java's property names, and wrap them for typed access."""
-    return PropertyValues(with_java_names(entries, what), what)
-
-
-def security_from_properties(properties: PropertyValues) -> Security:
-    """Build the TLS and SASL settings from parsed properties. Raises ConfigError if they are invalid."""
-    protocol = properties.one_of("security.protocol", SecurityProtocol, SecurityProtocol.PLAINTEXT)
-    return Security(
-        protocol=protocol,
-        login=parse_sasl_login(properties) if protocol.has_sasl else None,
-        tls=parse_tls_settings(properties)
-        if protocol.has_tls
-        else TlsSettings(reread=partial(parse_tls_settings, properties)),
-    )
-
-
-def read_rack(path: str | Path) -> str | None:
-    """Return the `client.rack` property of a file, or None if it is not set.
-
-    Brokers use the rack to offer a nearby replica to fetch from. Raises ConfigError if the file cannot be read.
-    """
-    return PropertyValues(read_properties(path), str(path)).text("client.rack")

@@ -45,10 +45,10 @@ from ktui.aliases import method_aliases
 
 PasswordLookup = Callable[[str], frozenset[str] | None]
 """A function that returns the config names a connector class declares as passwords, or None if that is unavailable."""
-NOT_FOUND: Final = 404
 _CLASS: Final = "connector.class"
 _LIST_PATH: Final = "/connectors?expand=status&expand=info"
 BAD_REQUEST: Final = 400
+NOT_FOUND: Final = 404
 _METHOD_NOT_ALLOWED: Final = 405
 NOT_IN_PATH: Final = "NOT_IN_PATH"
 """The error name for a connector whose name the worker does not accept in a URL."""
@@ -102,7 +102,7 @@ class ConnectorListParser:
             return cached
         # The list does not show configs, so the declared passwords only matter if a trace may repeat them.
         has_trace = any(part.get("trace") for part in (status["connector"], *status["tasks"]))
-        declared = self._passwords(str(info["config"].get("connector.class"))) if has_trace else None
+        declared = self._passwords(str(info["config"].get(_CLASS))) if has_trace else None
         connector = parse_connector(info, status, declared, self._connect)
         return _CacheEntry(item, connector, declared is not None or not has_trace)
 

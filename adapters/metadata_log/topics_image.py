@@ -39,6 +39,7 @@ _INT: Final = array("i").itemsize
 _COLUMNS: Final = len(Column)
 _REPLICAS, _ISR, _VERSION = int(Column.REPLICAS), int(Column.ISR), int(Column.VERSION)
 
+_NO_REASSIGNMENTS: Final[Mapping[int, tuple[bool, bool]]] = {}
 LeaderIsrChange: TypeAlias = tuple[int, int, tuple[int, int]]
 """A table's index, a partition index, and the (leader, ISR) pair as in `PartitionChangeRun`."""
 
@@ -338,9 +339,6 @@ def _to_partition_change(topic: bytes, index: int, leader: int, isr: int) -> Par
     new_leader = None if leader == LEADER_UNCHANGED else leader
     new_isr = None if isr == ISR_UNCHANGED else isr
     return PartitionChanged(topic, index, new_leader, None, new_isr, None, None, None)
-
-
-_NO_REASSIGNMENTS: Final[Mapping[int, tuple[bool, bool]]] = {}
 
 
 class UpdatedTable(NamedTuple):

@@ -20,6 +20,9 @@ from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _NO_BROKERS: Final = frozenset[int]()
+_SEVERITY_ORDER: Final = {kind: rank for rank, kind in enumerate(ReasonKind)}
+PartitionsByTopic: TypeAlias = Sequence[tuple[str, tuple[int, ...]]]
+"""Topic names with partition indexes, as in `UnsafeReason.by_topic`, except that a topic may occur more than once."""
 
 
 @frozen
@@ -159,9 +162,6 @@ class StopEffectsCache(dict[tuple[int, int], StopEffects]):
 
 
 _MOVING: Final = PartitionHarm(ReasonKind.MOVING)
-_SEVERITY_ORDER: Final = {kind: rank for rank, kind in enumerate(ReasonKind)}
-PartitionsByTopic: TypeAlias = Sequence[tuple[str, tuple[int, ...]]]
-"""Topic names with partition indexes, as in `UnsafeReason.by_topic`, except that a topic may occur more than once."""
 
 
 @method_aliases(look_at="scan")

@@ -28,6 +28,10 @@ from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui.adapters.tunnels.watchdog import ProcessWatchdog
 from ktui.aliases import method_aliases
 
+PREFIX: Final = "ssh:"
+_DESTINATION: Final = re.compile(
+    r"(?P<who>(?:[^\s-]\S*@)?)(?:\[(?P<v6>[\w:.%]+)\]|(?P<name>\w[\w.-]*))(?::(?P<port>\d{1,5}))?"
+)
 _MASTER_OPTIONS: Final = (
     "IgnoreUnknown=ForkAfterAuthentication",
     "ForkAfterAuthentication=no",
@@ -56,10 +60,6 @@ _FOLLOW_UP_ERRORS: Final = re.compile(
 )
 """The pattern of errors that ssh prints after it has already reported which jump host failed and why."""
 _MAX_STDERR_BYTES: Final = 4_096
-PREFIX: Final = "ssh:"
-_DESTINATION: Final = re.compile(
-    r"(?P<who>(?:[^\s-]\S*@)?)(?:\[(?P<v6>[\w:.%]+)\]|(?P<name>\w[\w.-]*))(?::(?P<port>\d{1,5}))?"
-)
 _LOGIN_TIMEOUT_S: Final = 20.0
 _INITIAL_BACKOFF_S: Final = 0.5
 """The time for which callers share a failed connection attempt. It doubles with each consecutive failure."""

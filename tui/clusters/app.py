@@ -75,15 +75,6 @@ _HINTS: Final = (
 _ESSENTIAL_HINTS: Final = ("enter", "n", "o", "/", "r", "?", "q")
 
 
-def clusters_help() -> Notice:
-    """Build the dialog that explains the list's health symbols and keys."""
-    symbols = (
-        line(HEALTH_SYMBOLS[health], f"      {description}") for health, description in _MEANINGS.items()
-    )
-    keys = (line(TextRun(f"{key:<7}", Tone.KEY), description) for key, description in _KEYS.items())
-    return Notice("Help", "All clusters, worst first. This list is read-only.", (*symbols, (), *keys))
-
-
 @frozen
 class OpenConsole:
     """A request to open the console for the named cluster."""
@@ -431,3 +422,12 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
             self.refuse(f"Did you mean {' or '.join(found[:5])}?")
         else:
             self.refuse(f"No cluster named {event.text} is listed. Press o for other clusters.")
+
+
+def clusters_help() -> Notice:
+    """Build the dialog that explains the list's health symbols and keys."""
+    symbols = (
+        line(HEALTH_SYMBOLS[health], f"      {description}") for health, description in _MEANINGS.items()
+    )
+    keys = (line(TextRun(f"{key:<7}", Tone.KEY), description) for key, description in _KEYS.items())
+    return Notice("Help", "All clusters, worst first. This list is read-only.", (*symbols, (), *keys))

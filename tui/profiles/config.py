@@ -50,32 +50,6 @@ _MAX_FILE_BYTES: Final = 1 << 20
 _AT_LINE: Final = re.compile(r"at line (\d+)")
 
 
-def normalize_key_name(text: str) -> str | None:
-    """Return Textual's name for a key as the user wrote it, or None if there is no such key."""
-    key = text.strip()
-    if len(key) == 1:
-        return "comma" if key == "," else key
-    rest = re.sub(r"^\^(?=.)", "ctrl+", key.lower())
-    modifiers = []
-    while (match := _MODIFIER.match(rest)) is not None:
-        modifiers.append(_MODIFIERS.get(match[1], match[1]))
-        rest = rest[match.end() :]
-    name = _ALIASES.get(rest, rest)
-    if modifiers == ["shift"] and len(name) == 1:
-        return name.upper()
-    return (
-        "+".join([*modifiers, name]) if len(name) == 1 or name in _NAMES or _is_unicode_name(name) else None
-    )
-
-
-def _is_unicode_name(name: str) -> bool:
-    """Return whether Unicode has a character with this name, as in `question_mark`."""
-    try:
-        return bool(unicodedata.lookup(name.replace("_", " ")))
-    except KeyError:
-        return False
-
-
 @frozen
 class Config:
     """The contents of `config.toml`. Every setting is optional."""
@@ -224,3 +198,29 @@ def _parse_keymap(table: ConfigTable) -> Mapping[str, str]:
                     f"{key} is already bound to {other_name}. Bind {other_name} to a different key",
                 )
     return bindings
+
+
+def normalize_key_name(text: str) -> str | None:
+    """Return Textual's name for a key as the user wrote it, or None if there is no such key."""
+    key = text.strip()
+    if len(key) == 1:
+        return "comma" if key == "," else key
+    rest = re.sub(r"^\^(?=.)", "ctrl+", key.lower())
+    modifiers = []
+    while (match := _MODIFIER.match(rest)) is not None:
+        modifiers.append(_MODIFIERS.get(match[1], match[1]))
+        rest = rest[match.end() :]
+    name = _ALIASES.get(rest, rest)
+    if modifiers == ["shift"] and len(name) == 1:
+        return name.upper()
+    return (
+        "+".join([*modifiers, name]) if len(name) == 1 or name in _NAMES or _is_unicode_name(name) else None
+    )
+
+
+def _is_unicode_name(name: str) -> bool:
+    """Return whether Unicode has a character with this name, as in `question_mark`."""
+    try:
+        return bool(unicodedata.lookup(name.replace("_", " ")))
+    except KeyError:
+        return False

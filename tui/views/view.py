@@ -46,29 +46,6 @@ CONTROLLER_DEPENDENT_READS: Final = frozenset({"reassignments"})
 """The reads that are expected to fail while the cluster has no controller."""
 
 
-def breadcrumb_line(places: Sequence[Location]) -> Line:
-    """Return the breadcrumbs for a navigation history, or an empty line if it has fewer than two locations."""
-    if len(places) < 2:
-        return ()
-    labels = [_breadcrumb_label(location) for location in places[-MAX_BREADCRUMBS:]]
-    # Avoid `Records › records`.
-    if labels[-1].lower() == labels[-2].lower() and places[-1].subject is not None:
-        labels[-1] = cut_start(safe(str(places[-1].subject)), MAX_NAME_WIDTH)
-    return (TextRun(" › ".join(["…", *labels] if len(places) > MAX_BREADCRUMBS else labels), Tone.MUTED),)
-
-
-def _breadcrumb_label(location: Location) -> str:
-    """Return a location's label: the resource name on a resource's own screen, otherwise the screen's name."""
-    if location.subject is None:
-        return SCREENS[location.screen].label
-    if location.screen in _RESOURCE_SCREENS:
-        prefix = (
-            f"{location.screen} " if isinstance(location.subject, int) else ""
-        )  # A bare ID would be unclear.
-        return prefix + cut_start(safe(str(location.subject)), MAX_NAME_WIDTH)
-    return SCREENS[location.screen].short or location.screen
-
-
 @method_aliases(
     chosen="current_selection",
     chosen_for="selection_for_command",
@@ -347,3 +324,26 @@ class View(Vertical):
         """Report the error of a failed worker to the application."""
         if event.state is WorkerState.ERROR and event.worker.error is not None:
             self.post_message(TaskFailed(event.worker.error))
+
+
+def breadcrumb_line(places: Sequence[Location]) -> Line:
+    """Return the breadcrumbs for a navigation history, or an empty line if it has fewer than two locations."""
+    if len(places) < 2:
+        return ()
+    labels = [_breadcrumb_label(location) for location in places[-MAX_BREADCRUMBS:]]
+    # Avoid `Records › records`.
+    if labels[-1].lower() == labels[-2].lower() and places[-1].subject is not None:
+        labels[-1] = cut_start(safe(str(places[-1].subject)), MAX_NAME_WIDTH)
+    return (TextRun(" › ".join(["…", *labels] if len(places) > MAX_BREADCRUMBS else labels), Tone.MUTED),)
+
+
+def _breadcrumb_label(location: Location) -> str:
+    """Return a location's label: the resource name on a resource's own screen, otherwise the screen's name."""
+    if location.subject is None:
+        return SCREENS[location.screen].label
+    if location.screen in _RESOURCE_SCREENS:
+        prefix = (
+            f"{location.screen} " if isinstance(location.subject, int) else ""
+        )  # A bare ID would be unclear.
+        return prefix + cut_start(safe(str(location.subject)), MAX_NAME_WIDTH)
+    return SCREENS[location.screen].short or location.screen

@@ -31,6 +31,7 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
 SAMPLES: Final = 300
 FIRST_AT: Final = 1_766_498_400.0
+KINDS: Final = ("busy", "broker was down", "bursts", "stopped", "silent", "new")
 RATE_COLUMNS: Final = (
     ColumnSpec("name", "NAME", 16, grow=True),
     rate_column("own", "OWN"),
@@ -90,9 +91,6 @@ def _sample_rate(kind: int, number: int) -> float | None:
         wave / 100,
     )
     return levels[kind]
-
-
-KINDS: Final = ("busy", "broker was down", "bursts", "stopped", "silent", "new")
 
 
 def rate_rows(turn: int) -> RowModel:

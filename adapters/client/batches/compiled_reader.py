@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from itertools import chain, islice
 from typing import Any, Final, Protocol
 
-from ktui.adapters.client.batches.legacy_lz4 import LZ4, decompress_legacy_lz4
+from ktui.adapters.client.batches.legacy_lz4 import decompress_legacy_lz4
 from ktui.adapters.client.batches.python_reader import read_plain_records
 from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch, parse_batches
 from ktui.adapters.client.connections.aiokafka_imports import (
@@ -15,7 +15,7 @@ from ktui.adapters.client.connections.aiokafka_imports import (
     KafkaError,
     LegacyRecordBatch,
 )
-from ktui.adapters.client.protocol.compression import BatchTooLargeError, decompress
+from ktui.adapters.client.protocol.compression import LZ4, BatchTooLargeError, decompress
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 

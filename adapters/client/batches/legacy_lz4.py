@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.client.protocol.compression import decompress
+from ktui.adapters.client.protocol.compression import LZ4, decompress
 from ktui.adapters.common.errors import ProtocolError
 
-LZ4: Final = 3
 _FLAGS_AT: Final = 4
 _HAS_SIZE: Final = 0x08
 _HAS_DICTIONARY: Final = 0x01

@@ -20,116 +20,26 @@ import cramjam
 from ktui.adapters.client.protocol.primitive_types import uvarint
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 
+MAX_DECOMPRESSED_BYTES: Final = 64 << 20
+"""The maximum decompressed size of a batch. Larger batches are skipped, to bound memory use."""
+GZIP: Final = 1
+SNAPPY: Final = 2
+LZ4: Final = 3
+ZSTD: Final = 4
 _MAX_DEFLATE_RATIO: Final = 1_032
 """The highest compression ratio that deflate can reach."""
 _XERIAL: Final = b"\x82SNAPPY\0"
 _XERIAL_HEADER_BYTES: Final = 16
 """The size of the magic, version and minimum version that xerial's snappy-java writes."""
-_LZ4: Final = 0x184D2204
-_ZSTD: Final = 0xFD2FB528
-_SKIPPABLE: Final = 0x184D2A50
+_LZ4_MAGIC: Final = 0x184D2204
+_ZSTD_MAGIC: Final = 0xFD2FB528
+_SKIPPABLE_MAGIC: Final = 0x184D2A50
 _ZSTD_BLOCK: Final = 1 << 17
 _UINT32: Final = struct.Struct("<I")
-MAX_DECOMPRESSED_BYTES: Final = 64 << 20
-"""The maximum decompressed size of a batch. Larger batches are skipped, to bound memory use."""
-GZIP: Final = 1
-ZSTD: Final = 4
 _GZIP_BITS: Final = zlib.MAX_WBITS | 16
 _UNREADABLE_MESSAGE: Final = "a compressed batch cannot be read"
 _BUFFER_FULL_MESSAGE: Final = "whole buffer"
 """Part of cramjam's error message when the output does not fit in the buffer."""
-
-
-def max_decompressed_size(codec: int, data: memoryview) -> int:
-    """Return an upper bound on the decompressed size. Raises ValueError or struct.error for malformed data."""
-    bound = _SIZE_BOUNDS.get(codec)
-    return len(data) if bound is None else bound(data)
-
-
-def snappy_blocks(data: memoryview) -> Iterator[memoryview]:
-    """Yield the raw Snappy blocks of plain or xerial-framed data. Raises ValueError if a block is truncated."""
-    if bytes(data[: len(_XERIAL)]) != _XERIAL:
-        yield data
-        return
-    position = _XERIAL_HEADER_BYTES
-    while position < len(data):
-        length = int.from_bytes(data[position : position + 4], "big", signed=True)
-        position += 4
-        if not 0 <= length <= len(data) - position:
-            raise ValueError("a Snappy block is truncated")
-        yield data[position : position + length]
-        position += length
-
-
-def _gzip_size_bound(data: memoryview) -> int:
-    """Return an upper bound on the decompressed size of gzip data."""
-    return len(data) * _MAX_DEFLATE_RATIO
-
-
-def _snappy_size_bound(data: memoryview) -> int:
-    """Return the decompressed size of Snappy data, which each block declares at its start."""
-    return sum(uvarint(bytes(block[:5]), 0)[0] for block in snappy_blocks(data) if len(block))
-
-
-def _lz4_size_bound(data: memoryview) -> int:
-    """Return an upper bound on the decompressed size of LZ4 frames, from their block lengths and maximum block size."""
-    total = position = 0
-    while position < len(data):
-        after = _skippable_frame_end(data, position)
-        if after is not None:
-            position = after
-            continue
-        if _UINT32.unpack_from(data, position)[0] != _LZ4:
-            return total
-        flags, size = data[position + 4], 1 << (8 + 2 * (data[position + 5] >> 4 & 7))
-        position += 7 + 8 * (flags >> 3 & 1) + 4 * (flags & 1)
-        while length := int(_UINT32.unpack_from(data, position)[0]) & 0x7FFFFFFF:
-            total += min(size, 255 * length)
-            position += 4 + length + 4 * (flags >> 4 & 1)
-            if position >= len(data):
-                return total
-        position += 4 + 4 * (flags >> 2 & 1)
-    return total
-
-
-def _zstd_size_bound(data: memoryview) -> int:
-    """Return an upper bound on the decompressed size of zstd frames, from the type and length of each block."""
-    total = position = 0
-    while position < len(data):
-        after = _skippable_frame_end(data, position)
-        if after is not None:
-            position = after
-            continue
-        if _UINT32.unpack_from(data, position)[0] != _ZSTD:
-            return total
-        flags = data[position + 4]
-        is_single, size_bytes = flags >> 5 & 1, (0, 2, 4, 8)[flags >> 6]
-        position += 5 + (1 - is_single) + (0, 1, 2, 4)[flags & 3] + (size_bytes or is_single)
-        is_last = False
-        while not is_last:
-            if position + 3 > len(data):
-                return total
-            header = int.from_bytes(data[position : position + 3], "little")
-            is_last, kind, length = bool(header & 1), header >> 1 & 3, header >> 3
-            total += _ZSTD_BLOCK if kind > 1 else length
-            position += 3 + (1 if kind == 1 else length)
-        position += 4 * (flags >> 2 & 1)
-    return total
-
-
-def _skippable_frame_end(data: memoryview, position: int) -> int | None:
-    """Return the end of the skippable frame at this position, or None if the frame is of another kind."""
-    if _UINT32.unpack_from(data, position)[0] & 0xFFFFFFF0 != _SKIPPABLE:
-        return None
-    return position + 8 + int(_UINT32.unpack_from(data, position + 4)[0])
-
-
-_SIZE_BOUNDS: Final[dict[int, Callable[[memoryview], int]]] = {
-    1: _gzip_size_bound,
-    2: _snappy_size_bound,
-    3: _lz4_size_bound,
-    4: _zstd_size_bound,
-}
 
 
 class BatchTooLargeError(ProtocolError):
@@ -171,6 +81,90 @@ def decompress(codec: int, data: memoryview) -> bytes:
     ) as error:
         raise ProtocolError(f"{_UNREADABLE_MESSAGE}: {error}") from error
     raise BatchTooLargeError(len(data))
+
+
+def max_decompressed_size(codec: int, data: memoryview) -> int:
+    """Return an upper bound on the decompressed size. Raises ValueError or struct.error for malformed data."""
+    bound = _SIZE_BOUNDS.get(codec)
+    return len(data) if bound is None else bound(data)
+
+
+def snappy_blocks(data: memoryview) -> Iterator[memoryview]:
+    """Yield the raw Snappy blocks of plain or xerial-framed data. Raises ValueError if a block is truncated."""
+    if bytes(data[: len(_XERIAL)]) != _XERIAL:
+        yield data
+        return
+    position = _XERIAL_HEADER_BYTES
+    while position < len(data):
+        length = int.from_bytes(data[position : position + 4], "big", signed=True)
+        position += 4
+        if not 0 <= length <= len(data) - position:
+            raise ValueError("a Snappy block is truncated")
+        yield data[position : position + length]
+        position += length
+
+
+def _gzip_size_bound(data: memoryview) -> int:
+    """Return an upper bound on the decompressed size of gzip data."""
+    return len(data) * _MAX_DEFLATE_RATIO
+
+
+def _snappy_size_bound(data: memoryview) -> int:
+    """Return the decompressed size of Snappy data, which each block declares at its start."""
+    return sum(uvarint(bytes(block[:5]), 0)[0] for block in snappy_blocks(data) if len(block))
+
+
+def _lz4_size_bound(data: memoryview) -> int:
+    """Return an upper bound on the decompressed size of LZ4 frames, from their block lengths and maximum block size."""
+    total = position = 0
+    while position < len(data):
+        after = _skippable_frame_end(data, position)
+        if after is not None:
+            position = after
+            continue
+        if _UINT32.unpack_from(data, position)[0] != _LZ4_MAGIC:
+            return total
+        flags, size = data[position + 4], 1 << (8 + 2 * (data[position + 5] >> 4 & 7))
+        position += 7 + 8 * (flags >> 3 & 1) + 4 * (flags & 1)
+        while length := int(_UINT32.unpack_from(data, position)[0]) & 0x7FFFFFFF:
+            total += min(size, 255 * length)
+            position += 4 + length + 4 * (flags >> 4 & 1)
+            if position >= len(data):
+                return total
+        position += 4 + 4 * (flags >> 2 & 1)
+    return total
+
+
+def _zstd_size_bound(data: memoryview) -> int:
+    """Return an upper bound on the decompressed size of zstd frames, from the type and length of each block."""
+    total = position = 0
+    while position < len(data):
+        after = _skippable_frame_end(data, position)
+        if after is not None:
+            position = after
+            continue
+        if _UINT32.unpack_from(data, position)[0] != _ZSTD_MAGIC:
+            return total
+        flags = data[position + 4]
+        is_single, size_bytes = flags >> 5 & 1, (0, 2, 4, 8)[flags >> 6]
+        position += 5 + (1 - is_single) + (0, 1, 2, 4)[flags & 3] + (size_bytes or is_single)
+        is_last = False
+        while not is_last:
+            if position + 3 > len(data):
+                return total
+            header = int.from_bytes(data[position : position + 3], "little")
+            is_last, kind, length = bool(header & 1), header >> 1 & 3, header >> 3
+            total += _ZSTD_BLOCK if kind > 1 else length
+            position += 3 + (1 if kind == 1 else length)
+        position += 4 * (flags >> 2 & 1)
+    return total
+
+
+def _skippable_frame_end(data: memoryview, position: int) -> int | None:
+    """Return the end of the skippable frame at this position, or None if the frame is of another kind."""
+    if _UINT32.unpack_from(data, position)[0] & 0xFFFFFFF0 != _SKIPPABLE_MAGIC:
+        return None
+    return position + 8 + int(_UINT32.unpack_from(data, position + 4)[0])
 
 
 def _decompress_gzip_bounded(data: memoryview) -> bytes:
@@ -216,15 +210,23 @@ def _decompress_zstd(data: memoryview) -> bytes:
     return bytes(cramjam.zstd.decompress(data))
 
 
+_SIZE_BOUNDS: Final[dict[int, Callable[[memoryview], int]]] = {
+    GZIP: _gzip_size_bound,
+    SNAPPY: _snappy_size_bound,
+    LZ4: _lz4_size_bound,
+    ZSTD: _zstd_size_bound,
+}
+
+
 _DECOMPRESSORS: Final[dict[int, Callable[[memoryview], bytes]]] = {
-    1: _decompress_gzip,
-    2: _decompress_snappy,
-    3: _decompress_lz4,
-    4: _decompress_zstd,
+    GZIP: _decompress_gzip,
+    SNAPPY: _decompress_snappy,
+    LZ4: _decompress_lz4,
+    ZSTD: _decompress_zstd,
 }
 _BOUNDED_DECOMPRESSORS: Final[dict[int, Callable[[memoryview], bytes]]] = {
-    1: _decompress_gzip_bounded,
-    3: partial(_decompress_bounded, cramjam.lz4.decompress_into),
-    4: partial(_decompress_bounded, cramjam.zstd.decompress_into),
+    GZIP: _decompress_gzip_bounded,
+    LZ4: partial(_decompress_bounded, cramjam.lz4.decompress_into),
+    ZSTD: partial(_decompress_bounded, cramjam.zstd.decompress_into),
 }
 """The decompressors for data whose size bound exceeds the limit. Snappy needs none, as its bound is exact."""

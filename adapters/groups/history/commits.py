@@ -10,7 +10,8 @@ from itertools import accumulate
 from typing import Final, NamedTuple, overload
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS, read_key, read_value
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.records.decoding.internal_records import read_key, read_value
 
 _DELETED: Final = -1
 _PLAIN: Final = struct.Struct(">hqh")
@@ -107,7 +108,7 @@ class CommitColumns:
 
 def decode_commit_key(key: bytes) -> TopicPartition:
     """Return the topic and partition in the key of a commit record. Raises ProtocolError."""
-    decoded = read_key(CONSUMER_OFFSETS, key)
+    decoded = read_key(OFFSETS_TOPIC, key)
     assert decoded is not None
     return decoded.fields["topic"], decoded.fields["partition"]
 
@@ -122,7 +123,7 @@ def read_commit(key: bytes, value: bytes) -> tuple[int, int]:
             return offset, _TIME.unpack_from(value, head.size + max(0, length))[0]
         except struct.error:
             pass  # Fall back to the full decoder, which reports the error.
-    decoded = read_key(CONSUMER_OFFSETS, key)
+    decoded = read_key(OFFSETS_TOPIC, key)
     assert decoded is not None
     fields = read_value(decoded.kind, value)
     return fields["offset"], fields["commitTimestamp"]

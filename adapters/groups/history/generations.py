@@ -6,11 +6,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.groups.history.model import Generation
 from ktui.adapters.groups.model import GroupType, Member
 from ktui.adapters.groups.requests.describe_groups import read_assignment
-from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS, read_key, read_value
+from ktui.adapters.records.decoding.internal_records import read_key, read_value
 
 _CLASSIC: Final = 2
 _CONSUMER: Final = "consumer"
@@ -53,7 +54,7 @@ def build_generations(
     """
     builder, pace = _GenerationBuilder(topics, is_complete=is_complete), StepTimer()
     for record in records:
-        key = read_key(CONSUMER_OFFSETS, record.key)
+        key = read_key(OFFSETS_TOPIC, record.key)
         if key is not None:
             value = None if record.value is None else read_value(key.kind, record.value)
             is_whole = record.offset >= whole_offset

@@ -13,13 +13,13 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.groups.history.generations import build_generations
 from ktui.adapters.groups.history.log_scan import LogScan
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.history.offsets_topic import partition_of
-from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS
 
 _FETCH_BYTES: Final = 1 << 20
 """The maximum number of bytes per fetch."""
@@ -76,10 +76,10 @@ class _LogLocation(NamedTuple):
 async def _locate_group_log(pool: BrokerPool, group: str) -> _LogLocation:
     """Find the partition of `__consumer_offsets` that stores the group, and its offset range."""
     reader = await PartitionReader.open(
-        KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S), CONSUMER_OFFSETS, read_committed=False
+        KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S), OFFSETS_TOPIC, read_committed=False
     )
     if not reader.partitions:
-        raise unknown_topic(CONSUMER_OFFSETS)
+        raise unknown_topic(OFFSETS_TOPIC)
     index = partition_of(group, len(reader.partitions))
     offsets = (await reader.range_of(index)).offsets
     return _LogLocation(reader, index, offsets.start, offsets.stop)

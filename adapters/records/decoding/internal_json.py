@@ -7,11 +7,10 @@ from base64 import b64encode, urlsafe_b64encode
 from typing import Any, Final
 from uuid import UUID
 
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.records.decoding.internal_records import (
-    CONSUMER_OFFSETS,
-    TRANSACTION_STATE,
     Fields,
     read_embedded,
     read_key,
@@ -19,7 +18,7 @@ from ktui.adapters.records.decoding.internal_records import (
 )
 from ktui.adapters.records.record import Record
 
-DECODED_INTERNAL_TOPICS: Final = frozenset({CONSUMER_OFFSETS, TRANSACTION_STATE})
+DECODED_INTERNAL_TOPICS: Final = frozenset({OFFSETS_TOPIC, TRANSACTION_TOPIC})
 _STATUS: Final = "transactionStatus"
 _STATUSES: Final = (
     "Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead",

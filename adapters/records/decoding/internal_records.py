@@ -12,10 +12,8 @@ from typing import Any, Final, NamedTuple
 from uuid import UUID
 
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
 from ktui.adapters.common.errors import ProtocolError
-
-CONSUMER_OFFSETS: Final = "__consumer_offsets"
-TRANSACTION_STATE: Final = "__transaction_state"
 
 _INTEGERS: Final = {"int8": 1, "int16": 2, "uint16": 2, "int32": 4, "int64": 8}
 
@@ -304,7 +302,7 @@ EMBEDDED: Final[Mapping[str, Mapping[str, Shape]]] = {
 }
 """The fields that follow the version in ConsumerProtocolSubscription and ConsumerProtocolAssignment, in all versions.
 """
-_KINDS: Final = {CONSUMER_OFFSETS: GROUP_RECORDS, TRANSACTION_STATE: TRANSACTION_RECORDS}
+_KINDS: Final = {OFFSETS_TOPIC: GROUP_RECORDS, TRANSACTION_TOPIC: TRANSACTION_RECORDS}
 
 
 class KeyFields(NamedTuple):

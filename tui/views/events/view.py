@@ -31,20 +31,6 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import Line
 
 
-def export_summary_lines(chosen: FilteredEventGroups, times: TimeFormatter) -> Iterator[str]:
-    """Yield one line of text for each event group, with its start time and summary."""
-    for group in chosen.stories:
-        mark = OBSERVED if group.is_observed else " "
-        yield f"{mark}{times.full(group.started_at)}  {summarize_event_group(group)}"
-
-
-def export_json_lines(chosen: FilteredEventGroups) -> Iterator[str]:
-    """Yield one JSON line for each event, as `ktui events --json` prints it. Each group's cause comes first."""
-    for group in chosen.stories:
-        for index in range(group.size):
-            yield entry_line(group.entry(index))
-
-
 class EventsView(DetailedTableView):
     """A table of cluster events, newest first, in groups that can be expanded, filtered and exported."""
 
@@ -203,3 +189,17 @@ def _write_export_files(groups: events.FilteredEventGroups, state: ConsoleState)
     return write_new_files(
         stem, {extension: (f"{line}\n" for line in lines) for extension, lines in contents.items()}
     )
+
+
+def export_summary_lines(chosen: FilteredEventGroups, times: TimeFormatter) -> Iterator[str]:
+    """Yield one line of text for each event group, with its start time and summary."""
+    for group in chosen.stories:
+        mark = OBSERVED if group.is_observed else " "
+        yield f"{mark}{times.full(group.started_at)}  {summarize_event_group(group)}"
+
+
+def export_json_lines(chosen: FilteredEventGroups) -> Iterator[str]:
+    """Yield one JSON line for each event, as `ktui events --json` prints it. Each group's cause comes first."""
+    for group in chosen.stories:
+        for index in range(group.size):
+            yield entry_line(group.entry(index))

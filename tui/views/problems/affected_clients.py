@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind
-from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS, TRANSACTION_STATE
 from ktui.frozen import frozen
 from ktui.tui.lists.impact import ImpactLevel, PartitionImpact
 from ktui.tui.problems.descriptions import join_with_conjunction
@@ -27,8 +27,8 @@ MAX_PARTITIONS: Final = 3
 MAX_TOPICS_CHECKED: Final = 100
 """The maximum number of topics whose consumers are looked up."""
 _INTERNAL_TOPIC_USES: Final = {
-    CONSUMER_OFFSETS: "offset commits",
-    TRANSACTION_STATE: "transactions",
+    OFFSETS_TOPIC: "offset commits",
+    TRANSACTION_TOPIC: "transactions",
     "__share_group_state": "share groups",
 }
 """The purpose of each internal topic, which is shown because its producers have no names."""
