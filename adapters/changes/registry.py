@@ -18,6 +18,7 @@ from ktui.adapters.changes.operations.delete_acls import DeleteAclsOperation
 from ktui.adapters.changes.operations.delete_connector import DeleteConnectorOperation
 from ktui.adapters.changes.operations.delete_group import DeleteGroupOperation
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsetsOperation
+from ktui.adapters.changes.operations.delete_groups import DeleteGroupsOperation
 from ktui.adapters.changes.operations.delete_quota import DeleteQuotaOperation
 from ktui.adapters.changes.operations.delete_records import DeleteRecordsOperation
 from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation
@@ -59,6 +60,7 @@ OPERATIONS: Final[tuple[Operation[Any], ...]] = (
     UnregisterBrokerOperation(),
     ResetOffsetsOperation(),
     DeleteGroupOperation(),
+    DeleteGroupsOperation(),
     DeleteGroupOffsetsOperation(),
     CreateAclsOperation(),
     DeleteAclsOperation(),

@@ -70,6 +70,7 @@ CHANGES: Final = {
     "unregister-broker": "broker unregister 9 --confirm 9",
     "reset-offsets": "group reset billing --to-earliest --execute",
     "delete-group": "group delete billing --confirm billing",
+    "delete-groups": "group delete billing audit --confirm billing --confirm audit",
     "delete-group-offsets": "group delete-offsets billing --topic orders --confirm billing",
     "create-acls": f"acl create {ACL}",
     "delete-acls": f"acl delete {ACL} --confirm User:alice",
@@ -135,7 +136,7 @@ def fill(servers: str, value: str, *more: str) -> None:
     Producer({"bootstrap.servers": servers, "transactional.id": "starts-the-coordinator"}).init_transactions(
         SERVER_PATIENCE_S
     )
-    for group in ("billing", *more):
+    for group in ("billing", "audit", *more):
         with contextlib.closing(Consumer({"bootstrap.servers": servers, "group.id": group})) as consumer:
             offsets = [TopicPartition("orders", 0, 3)]
             while_it_passes(lambda: consumer.commit(offsets=offsets, asynchronous=False))  # noqa: B023

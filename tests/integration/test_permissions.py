@@ -219,7 +219,7 @@ CHANGED: Final = [
     and operation.name
     not in {
         "delete-topics", "alter-configs", "cancel-reassignment", "clear-throttle", "unregister-broker",
-        "delete-group-offsets", "delete-acls", "delete-user", "delete-quota", "elect-leaders",
+        "delete-group-offsets", "delete-acls", "delete-user", "delete-quota", "elect-leaders", "delete-groups",
     }
 ]  # fmt: skip
 """Those left out have the rights of another row, or need something under way."""

@@ -65,7 +65,10 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui topic delete-records orders --before 7d -p dev",
         "ktui topic delete-records orders --partition 3 --before-offset 5000 -p dev",
     ),
-    "group list": ("ktui group list --lag -p prod",),
+    "group list": (
+        "ktui group list --lag -p prod",
+        "ktui group list --lag --csv -p prod > lag.csv",
+    ),
     "group describe": (
         "ktui group describe billing -p prod",
         "# Observe for 30 seconds to see if the group is catching up",
@@ -82,7 +85,10 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "# Back up the committed offsets",
         "ktui group reset billing --export -p dev > offsets.csv",
     ),
-    "group delete": ("ktui group delete old-billing -p dev",),
+    "group delete": (
+        "ktui group delete old-billing -p dev",
+        "ktui group delete test-1 test-2 --confirm test-1 --confirm test-2 -p dev",
+    ),
     "group delete-offsets": ("ktui group delete-offsets billing --topic old-orders -p dev",),
     "partition elect": (
         "ktui partition elect --all-topic-partitions -p dev",

@@ -68,18 +68,31 @@ class CurrentGroup:
 async def find_group(admin: AdminClient, name: str) -> GroupListing:
     """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
     group, silent = await _search_brokers(admin, name)
-    if group is not None:
-        return group
+    if group is None:
+        raise _not_found_error(name, silent)
+    return group
+
+
+def _not_found_error(name: str, silent: Sequence[int]) -> RequestError:
+    """Return the error for a group that no broker lists. `silent` are the brokers that did not respond."""
     caveat = f" (broker {', '.join(map(str, silent))} did not respond)" if silent else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
     text = f"Group {name} does not exist, or you are not authorized to describe it{caveat}."
-    raise RequestError(code, error_code_name(code), text)
+    return RequestError(code, error_code_name(code), text)
 
 
 async def _search_brokers(admin: AdminClient, name: str) -> tuple[GroupListing | None, list[int]]:
-    """Send ListGroups to all brokers concurrently to find a group.
+    """Return a group's listing, or None and the brokers that did not respond."""
+    listed, silent = await search_groups(admin, (name,))
+    return (listed[name], []) if listed else (None, silent)
 
-    Returns its listing, or None and the brokers that did not respond.
+
+async def search_groups(
+    admin: AdminClient, names: Collection[str]
+) -> tuple[dict[str, GroupListing], list[int]]:
+    """Send ListGroups to all brokers concurrently to find the named groups.
+
+    Returns the listings that were found, and the brokers that did not respond.
     """
     brokers = list((await admin.identity()).brokers)
     mismatches: list[WrongClusterError] = []
@@ -96,11 +109,12 @@ async def _search_brokers(admin: AdminClient, name: str) -> tuple[GroupListing |
     listings = await asyncio.gather(*(best_effort(groups_of(broker)) for broker in brokers))
     if mismatches:  # This is the true reason, and "there is no such group" would hide it.
         raise mismatches[0]
+    found: dict[str, GroupListing] = {}
     for groups in listings:
         for group in () if groups is UNKNOWN else groups:
-            if group.name == name:
-                return group, []
-    return None, [broker for broker, groups in zip(brokers, listings, strict=True) if groups is UNKNOWN]
+            if group.name in names:
+                found.setdefault(group.name, group)
+    return found, [broker for broker, groups in zip(brokers, listings, strict=True) if groups is UNKNOWN]
 
 
 async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
@@ -109,6 +123,15 @@ async def require_group(admin: AdminClient, name: str) -> CurrentGroup:
     Raises RequestError if the group does not exist, and AuthorizationError if it may not be described.
     """
     return await _describe_group(admin, await find_group(admin, name))
+
+
+async def require_groups(admin: AdminClient, names: Sequence[str]) -> list[CurrentGroup]:
+    """Fetch several groups like `require_group`, but list the groups of the cluster only once."""
+    listed, silent = await search_groups(admin, frozenset(names))
+    for name in names:
+        if name not in listed:
+            raise _not_found_error(name, silent)
+    return [await _describe_group(admin, listed[name]) for name in names]
 
 
 async def fetch_group_or_new(admin: AdminClient, name: str) -> CurrentGroup:

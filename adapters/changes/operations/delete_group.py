@@ -83,23 +83,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
 
     async def plan(self, context: PlanContext, change: DeleteGroup) -> PlanDraft:
         state = await require_group(context.admin, change.group)
-        reject_active_group(state, f"{change.group} was not deleted")
-        topics = _committed_topics(state)
-        summary = (
-            f"{format_count(len(state.offsets), 'offset')} on "
-            f"{format_count(len(topics), 'topic')} will be deleted"
-        )
-        if state.unseen is not None:
-            summary = f"Cannot list all the offsets that will be deleted: {state.unseen}"
-        elif await may_have_hidden_offsets(context.admin, state):
-            summary += ", along with any offsets on topics that you are not authorized to describe"
-        return PlanDraft(
-            replace(change, topics=topics),
-            request=f"DeleteGroups: {change.group}",
-            undo=_undo_text(state),
-            facts=(summary, *topics[:20]),
-            receiver=state.coordinator_text,
-        )
+        return await draft_deletion(context.admin, change, state)
 
     def parameters(self, plan: ChangePlan, change: DeleteGroup) -> Mapping[str, object]:
         """Return the plan's facts for the audit log."""
@@ -110,29 +94,67 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
 
         Other clients can commit offsets for a group even while it has no members.
         """
-        state, prefix = await require_group(admin, change.group), f"{change.group} was not deleted"
-        reject_active_group(state, prefix)
-        if new_topics := sorted(set(_committed_topics(state)) - set(change.topics)):
-            text = (
-                f"{prefix}: it has gained offsets on {new_topics[0]} since the plan was made. Review the group and try "
-                "again."
-            )
-            raise RequestError(0, "CHANGED_MEANWHILE", text)
+        reject_changed_group(change, await require_group(admin, change.group))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteGroup) -> ChangeEvidence:
         context.report_sent(plan)
-        send = partial(delete_group, group=change.group)
-        sending = change_group(context.admin, ApiKey.DELETE_GROUPS, change.group, send, context.timeout_s)
-        result, lost = await context.await_response(sending)
-        if result is not None and result.code and result.code != ErrorCode.GROUP_ID_NOT_FOUND:
-            raise _request_error(change, result)
-        return ChangeEvidence(
-            lost,
-            await context.wait_for_proof(Proof(True, partial(_is_deleted, context.admin, change.group))),
-            done=f"Deleted group {change.group}.",
-            unknown=f"It is unknown whether {change.group} was deleted.",
-            unseen=f"The coordinator accepted the deletion of {change.group}, but the group is still listed.",
+        lost = await send_deletion(context, change)
+        is_gone = await context.wait_for_proof(Proof(True, partial(_is_deleted, context.admin, change.group)))
+        return deletion_evidence(change.group, lost, is_gone=is_gone)
+
+
+async def draft_deletion(admin: AdminClient, change: DeleteGroup, state: CurrentGroup) -> PlanDraft:
+    """Draft the deletion of a group. Raises RequestError if the group has members."""
+    reject_active_group(state, f"{change.group} was not deleted")
+    topics = _committed_topics(state)
+    summary = (
+        f"{format_count(len(state.offsets), 'offset')} on "
+        f"{format_count(len(topics), 'topic')} will be deleted"
+    )
+    if state.unseen is not None:
+        summary = f"Cannot list all the offsets that will be deleted: {state.unseen}"
+    elif await may_have_hidden_offsets(admin, state):
+        summary += ", along with any offsets on topics that you are not authorized to describe"
+    return PlanDraft(
+        replace(change, topics=topics),
+        request=f"DeleteGroups: {change.group}",
+        undo=_undo_text(state),
+        facts=(summary, *topics[:20]),
+        receiver=state.coordinator_text,
+    )
+
+
+def reject_changed_group(change: DeleteGroup, state: CurrentGroup) -> None:
+    """Raise RequestError if the group has members, or has offsets on a topic that the plan does not list."""
+    prefix = f"{change.group} was not deleted"
+    reject_active_group(state, prefix)
+    if new_topics := sorted(set(_committed_topics(state)) - set(change.topics)):
+        text = (
+            f"{prefix}: it has gained offsets on {new_topics[0]} since the plan was made. Review the group and try "
+            "again."
         )
+        raise RequestError(0, "CHANGED_MEANWHILE", text)
+
+
+async def send_deletion(context: ApplyContext, change: DeleteGroup) -> str | None:
+    """Send the request, and return why its response was lost, or None. Raises RequestError if it was refused."""
+    send = partial(delete_group, group=change.group)
+    sending = change_group(context.admin, ApiKey.DELETE_GROUPS, change.group, send, context.timeout_s)
+    result, lost = await context.await_response(sending)
+    if result is not None and result.code and result.code != ErrorCode.GROUP_ID_NOT_FOUND:
+        raise _request_error(change, result)
+    return lost
+
+
+def deletion_evidence(group: str, lost: str | None, *, is_gone: bool) -> ChangeEvidence:
+    """Return the evidence for a deletion that was sent and not refused."""
+    return ChangeEvidence(
+        lost,
+        is_gone,
+        done=f"Deleted group {group}.",
+        unknown=f"It is unknown whether {group} was deleted.",
+        unseen=f"The coordinator accepted the deletion of {group}, but the group is still listed.",
+    )
 
 
 def _committed_topics(state: CurrentGroup) -> tuple[str, ...]:

@@ -6,10 +6,10 @@ none is.
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Mapping
 
 from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
 from ktui.adapters.changes.change import (
     Change,
     ChangeSubject,
@@ -27,7 +27,7 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
@@ -116,52 +116,11 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopics) -> ChangeEvidence:
         context.report_sent(plan)
-        results = await asyncio.gather(
-            *(
-                send_deletion(context, topic, definition)
-                for topic, definition in zip(change.topics, plan.definitions, strict=True)
-            ),
-            return_exceptions=True,
-        )
-        for result in results:
-            if isinstance(result, BaseException) and not isinstance(result, AdapterError):
-                raise result
-        return _combine_evidence(change, results)
-
-
-def _combine_evidence(change: DeleteTopics, results: list[ChangeEvidence | BaseException]) -> ChangeEvidence:
-    """Combine the results of the individual deletions. Raises the first error if all of them failed."""
-    sent = [result for result in results if isinstance(result, ChangeEvidence)]
-    failed = {
-        topic.name: result
-        for topic, result in zip(change.topics, results, strict=True)
-        if isinstance(result, AdapterError)
-    }
-    if not sent:
-        raise next(iter(failed.values()))
-    done, count = sum(evidence.is_seen for evidence in sent), len(change.topics)
-    notes = [
-        message
-        for evidence in sent
-        for message in (evidence.sentences[1:] if evidence.is_seen else evidence.sentences)
-    ]
-    # A RequestError already names its topic.
-    notes += [
-        str(error) if isinstance(error, RequestError) else f"{name} was not deleted: {error}"
-        for name, error in failed.items()
-    ]
-    text = f"Deleted {done} topics." if done == count else f"Deleted {done} of {count} topics."
-    if any(evidence.is_unknown for evidence in sent):
-        return ChangeEvidence(text, False, notes=tuple(notes))
-    return ChangeEvidence(
-        None,
-        done == count,
-        done=text,
-        unseen=text,
-        pending=OutcomeState.QUEUED,
-        is_whole=not failed,
-        notes=tuple(notes),
-    )
+        deletions = {
+            topic.name: send_deletion(context, topic, definition)
+            for topic, definition in zip(change.topics, plan.definitions, strict=True)
+        }
+        return combine_deletions(await gather_deletions(deletions), "topics", pending=OutcomeState.QUEUED)
 
 
 def _plan_line(topic: DeleteTopic, impact: TopicImpact) -> str:

@@ -19,6 +19,7 @@ from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.operations.delete_connector import DeleteConnector
 from ktui.adapters.changes.operations.delete_group import DeleteGroup
 from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
+from ktui.adapters.changes.operations.delete_groups import DeleteGroups
 from ktui.adapters.changes.operations.delete_quota import DeleteQuota
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_schema import DeleteSchema
@@ -76,6 +77,11 @@ def _moving(admin: FakeAdmin) -> None:
 def _throttled(admin: FakeAdmin) -> None:
     with_orders(admin)
     LittleCluster(admin).brokers = {"1": {"leader.replication.throttled.rate": "1000"}}
+
+
+def _two_groups(admin: FakeAdmin) -> None:
+    groups = with_groups(admin)
+    groups.offsets["audit"] = dict(groups.offsets["billing"])
 
 
 def _groups(admin: FakeAdmin) -> None:
@@ -154,6 +160,7 @@ EXAMPLES: dict[str, Example] = {
     "clear-throttle": Example(ClearThrottle(), _throttled),
     "reset-offsets": Example(ResetOffsets("billing", ResetTarget.EARLIEST), _groups),
     "delete-group": Example(DeleteGroup("billing"), _groups),
+    "delete-groups": Example(DeleteGroups((DeleteGroup("billing"), DeleteGroup("audit"))), _two_groups),
     "delete-group-offsets": Example(DeleteGroupOffsets("billing", ("orders",)), _groups),
     "create-acls": Example(CreateAcls((replace(READ, operation="Write"),)), _groups),
     "delete-acls": Example(DeleteAcls((READ,)), _groups),

@@ -10,6 +10,7 @@ import click
 from ktui.adapters.acls.model import CLUSTER_NAME, ResourceKind
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
@@ -73,8 +74,11 @@ def pop_resource(given: dict[str, Any]) -> tuple[ResourceKind, str] | None:
 )
 @resource_options
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @connection_options
-def list_acls(target: ConnectionConfig, *, principal: str | None, as_json: bool, **given: Any) -> None:
+def list_acls(
+    target: ConnectionConfig, *, principal: str | None, as_json: bool, as_csv: bool, **given: Any
+) -> None:
     """List ACLs.
 
     Filter by principal or resource to see only the ACLs that apply to it, including prefixed and wildcard ACLs.
@@ -83,7 +87,7 @@ def list_acls(target: ConnectionConfig, *, principal: str | None, as_json: bool,
 
     resource = pop_resource(given)
     require_address(target)
-    run_command(lambda: list_acls(target, principal, resource, as_json=as_json))
+    run_command(lambda: list_acls(target, principal, resource, as_json=as_json, as_csv=as_csv))
 
 
 @acl.command("check")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Final
 
 from ktui.adapters.acls.evaluate import AccessVerdict, evaluate_all_operations
 from ktui.adapters.acls.hosts import cluster_supports_cidr
@@ -10,6 +10,7 @@ from ktui.adapters.acls.model import AclEntry, ResourceKind
 from ktui.adapters.acls.queries import fetch_acls
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import screen_table_lines, table_lines
@@ -17,10 +18,16 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views.acls import rows as acl_rows
 
 Resource = tuple[ResourceKind, str]
+_CSV_COLUMNS: Final = ("principal", "permission", "operation", "kind", "name", "pattern", "host")
 
 
 async def list_acls(
-    target: ConnectionConfig, principal: str | None, resource: Resource | None, *, as_json: bool
+    target: ConnectionConfig,
+    principal: str | None,
+    resource: Resource | None,
+    *,
+    as_json: bool,
+    as_csv: bool = False,
 ) -> int:
     """Fetch and print the ACLs that match the principal and resource. A cluster without an authorizer is
     reported instead.
@@ -35,6 +42,8 @@ async def list_acls(
     ]
     if as_json:
         print_json({"acls": [acl_document(entry) for entry in matching]})
+    elif as_csv:
+        print_csv(_CSV_COLUMNS, map(acl_document, matching))
     else:
         print_lines(
             screen_table_lines(acl_rows.ACL_COLUMNS, acl_rows.acl_rows(matching, _match_all, "principal"))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from ktui.adapters.changes.change import Change, ConfirmKind
 from ktui.adapters.changes.executor import ChangeExecutor
@@ -109,6 +109,27 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
     return await prompt_line(
         "\n".join([*lines, f"Type {safe(confirmation.expected)}{spaces_hint} to continue: "])
     )
+
+
+def check_confirmed_names(names: Sequence[str], confirmed: Sequence[str], noun: str) -> None:
+    """Validate the `--confirm` names of a deletion before contacting the cluster or prompting the user.
+
+    Raises GuardError if a name matches none of the resources, or if a resource is unconfirmed and there is no
+    terminal to prompt on. `noun` is the plural of the resource type.
+    """
+    for name in confirmed:
+        if name not in names:
+            raise GuardError(
+                GuardName.NAME,
+                f"Nothing was deleted: --confirm {safe(name)} does not match any of the specified {noun}.",
+            )
+    missing = [name for name in names if name not in confirmed]
+    if missing and not is_interactive():
+        raise GuardError(
+            GuardName.NAME,
+            f"Nothing was deleted: {safe(missing[0])} was not confirmed. Without a terminal, confirm "
+            f"with --confirm {safe(shlex.quote(missing[0]))}.",
+        )
 
 
 async def prompt_line(prompt: str) -> str | None:

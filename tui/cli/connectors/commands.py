@@ -9,6 +9,7 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.connect_option import connect_option, with_connect
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options
@@ -25,8 +26,9 @@ def connector() -> None:
 @connector.command("list")
 @connect_option
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @connection_options
-def list_connectors(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> None:
+def list_connectors(target: ConnectionConfig, *, connect: str | None, as_json: bool, as_csv: bool) -> None:
     """List connectors, worst first.
 
     If you also specify the Kafka cluster (-b or -p), the lag of sink connectors is shown.
@@ -34,7 +36,7 @@ def list_connectors(target: ConnectionConfig, *, connect: str | None, as_json: b
     from ktui.tui.cli.connectors.reading import list_connectors
 
     target = with_connect(target, connect)
-    run_command(lambda: list_connectors(target, as_json=as_json))
+    run_command(lambda: list_connectors(target, as_json=as_json, as_csv=as_csv))
 
 
 @connector.command("describe")

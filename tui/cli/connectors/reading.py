@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ReadFailure
@@ -21,6 +21,7 @@ from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
 from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.options import has_address
 from ktui.tui.cli.printing import print_json, print_lines
@@ -32,9 +33,13 @@ from ktui.tui.views.connectors.order import connector_severity_key
 from ktui.widgets.text.cells import Line, plain
 
 Lags = Mapping[str, GroupDetail]
+_CSV_COLUMNS: Final = (
+    "name", "connect", "type", "state", "worker", "tasks.running", "tasks.failed", "tasks.total", "topics", "lag",
+    "behind_s", "since",
+)  # fmt: skip
 
 
-async def list_connectors(target: ConnectionConfig, *, as_json: bool) -> int:
+async def list_connectors(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:
     """Print all connectors, worst first. Returns NO_CONNECTION if any worker did not respond."""
     workers = create_workers(target)
     result = await list_all_connectors(workers)
@@ -48,6 +53,9 @@ async def list_connectors(target: ConnectionConfig, *, as_json: bool) -> int:
         ]
         documents = [connector_summary(connector, lags) for connector in connectors]
         print_json({"connectors": documents, "faults": fault_documents(faults)})
+    elif as_csv:
+        rows = (connector_summary(connector, lags) | {"worker": connector.worker} for connector in connectors)
+        print_csv(_CSV_COLUMNS, rows)
     else:
         _print_table(connectors, lags, names_connect=len(workers) > 1)
     for _, error in result.silent:

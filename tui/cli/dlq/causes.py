@@ -9,6 +9,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.dead_letters.causes import CauseCount, CauseCounter, CauseReport
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.cluster.status_json import iso_timestamp
+from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
@@ -17,9 +18,10 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 
 _TITLES: Final = ("ID", "COUNT", "SENT BACK", "SOURCE", "FIRST", "LAST", "CAUSE")
+_CSV_COLUMNS: Final = ("id", "count", "sent_back", "topic", "first", "last", "exception", "message")
 
 
-async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) -> int:
+async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool, as_csv: bool = False) -> int:
     """Count the records in a dead-letter topic by cause, and print the causes, most frequent first."""
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
@@ -28,6 +30,8 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) ->
         causes = await CauseCounter(topic).step(executor.admin, executor.state_folder, identity.cluster_id)
     if as_json:
         print_json(causes_document(causes))
+    elif as_csv:
+        print_csv(_CSV_COLUMNS, causes_document(causes)["causes"])
     elif causes.causes:
         print_lines(_cause_table_lines(causes))
     elif causes.is_complete:

@@ -6,6 +6,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
@@ -19,8 +20,9 @@ def dlq() -> None:
 @dlq.command("causes")
 @click.argument("topic", metavar="TOPIC")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @connection_options
-def causes(target: ConnectionConfig, topic: str, *, as_json: bool) -> None:
+def causes(target: ConnectionConfig, topic: str, *, as_json: bool, as_csv: bool) -> None:
     """Group the records in a dead-letter topic by cause.
 
     Shows the count and the first and last occurrence of each cause. Exits 1 if some records could not be read.
@@ -31,7 +33,7 @@ def causes(target: ConnectionConfig, topic: str, *, as_json: bool) -> None:
     from ktui.tui.cli.dlq.causes import list_causes
 
     require_address(target)
-    run_command(lambda: list_causes(target, topic, as_json=as_json))
+    run_command(lambda: list_causes(target, topic, as_json=as_json, as_csv=as_csv))
 
 
 dlq.add_command(

@@ -5,7 +5,8 @@ from __future__ import annotations
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
@@ -25,8 +26,9 @@ def group() -> None:
     help="Also show members and consumer lag. This fetches the offsets of every group.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @connection_options
-def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> None:
+def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool, as_csv: bool) -> None:
     """List consumer groups with their type, state and coordinator.
 
     Only groups that you are authorized to describe are listed.
@@ -34,7 +36,7 @@ def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> N
     from ktui.tui.cli.groups.listing import list_groups
 
     require_address(target)
-    run_command(lambda: list_groups(target, with_lag=with_lag, as_json=as_json))
+    run_command(lambda: list_groups(target, with_lag=with_lag, as_json=as_json, as_csv=as_csv))
 
 
 @group.command("describe")
@@ -134,7 +136,23 @@ group.add_command(reset)
 group.aliases["reset-offsets"] = "reset"
 
 
-delete = ChangeCommand("delete", "delete-group", "Delete an empty consumer group and its offsets.")
+delete = ChangeCommand(
+    "delete",
+    "delete-groups",
+    """Delete empty consumer groups and their offsets.
+
+    Several groups share one plan. If any of them has members or is protected by a safeguard, none is deleted.
+    """,
+    runs="groups.deleting.run_delete_command",
+    besides=(
+        click.Option(
+            ["--confirm", CONFIRMED],
+            multiple=True,
+            metavar="NAME",
+            help="Confirm without a prompt by repeating the group name (once per group).",
+        ),
+    ),
+)
 group.add_command(delete)
 delete_offsets = ChangeCommand(
     "delete-offsets",

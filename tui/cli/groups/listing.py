@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from typing import Final
 
 from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -12,14 +13,20 @@ from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.groups.json import list_document
 from ktui.tui.cli.groups.list_text import list_lines
 from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
 from ktui.tui.text.internal_topics import no_groups_reason
 
+_CSV_COLUMNS: Final = ("name", "type", "protocol", "coordinator", "state")
+_CSV_LAG_COLUMNS: Final = ("members", "lag", "behind_s", "status")
 
-async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> int:
+
+async def list_groups(
+    target: ConnectionConfig, *, with_lag: bool, as_json: bool, as_csv: bool = False
+) -> int:
     """Fetch and print all consumer groups, optionally with their lag."""
     async with open_cluster(target, with_timeline=False) as cluster:
         snapshot = await cluster.snapshot()
@@ -34,7 +41,11 @@ async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool
     if as_json:
         print_json(list_document(groups, details, faults))
     else:
-        print_lines(list_lines(groups, details, is_coloured=supports_colour()))
+        if as_csv:
+            columns = (*_CSV_COLUMNS, *(_CSV_LAG_COLUMNS if with_lag else ()))
+            print_csv(columns, list_document(groups, details, faults)["groups"])
+        else:
+            print_lines(list_lines(groups, details, is_coloured=supports_colour()))
         print_read_failures(faults)
         if not groups and reason is None:
             print_error(

@@ -6,6 +6,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
@@ -60,14 +61,21 @@ class _ReassignmentsCommand(StrictCommand):
 @partition.command("reassignments", cls=_ReassignmentsCommand)
 @click.option("--clear-throttle", is_flag=True, help="Remove a throttle left over from a reassignment.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @connection_options
-def show_reassignments(target: ConnectionConfig, *, clear_throttle: bool, as_json: bool) -> None:
+def show_reassignments(
+    target: ConnectionConfig, *, clear_throttle: bool, as_json: bool, as_csv: bool
+) -> None:
     """Show the progress of running reassignments."""
     from ktui.tui.cli.partitions.changing import clear_throttle as clear
     from ktui.tui.cli.partitions.reading import show_reassignments
 
     require_address(target)
-    run_command(lambda: clear(target) if clear_throttle else show_reassignments(target, as_json=as_json))
+    run_command(
+        lambda: (
+            clear(target) if clear_throttle else show_reassignments(target, as_json=as_json, as_csv=as_csv)
+        )
+    )
 
 
 cancel = ChangeCommand(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, Final
 
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
 from ktui.adapters.changes.reassignments.throttle import (
@@ -13,14 +14,17 @@ from ktui.adapters.changes.reassignments.throttle import (
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.run_change import print_message
+from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN, ids, percent, size_with_unit
 from ktui.tui.text.sanitise import safe
 
+_CSV_COLUMNS: Final = ("topic", "partition", "replicas", "adding", "removing", "copied_bytes", "total_bytes")
 
-async def show_reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
+
+async def show_reassignments(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:
     """Print the progress of running reassignments and the replication throttles."""
     async with open_cluster(target) as cluster:
         snapshot = await cluster.snapshot()
@@ -31,7 +35,9 @@ async def show_reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
     if as_json:
         print_json(reassignments_document(moves, throttled))
         return ExitCode.DONE
-    if moves:
+    if as_csv:
+        print_csv(_CSV_COLUMNS, reassignments_document(moves, throttled)["reassignments"])
+    elif moves:
         titles = ("PARTITION", "ADDING", "REMOVING", "COPIED", "TOTAL", "DONE")
         print_lines(
             table_lines(
@@ -65,7 +71,7 @@ def throttle_notes(throttled: ThrottleStatus, *, is_moving: bool) -> Iterator[st
 
 def reassignments_document(
     moves: Sequence[ReassignmentProgress], throttled: ThrottleStatus
-) -> Mapping[str, object]:
+) -> Mapping[str, Any]:
     """Return the JSON representation of the reassignments and throttles. Sizes and rates that brokers do not
     report are null.
     """

@@ -6,6 +6,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
@@ -18,13 +19,14 @@ def quota() -> None:
 
 @quota.command("list")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @connection_options
-def list_quotas(target: ConnectionConfig, *, as_json: bool) -> None:
+def list_quotas(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> None:
     """List the quotas of users, client IDs and IP addresses."""
     from ktui.tui.cli.quotas.reading import list_quotas
 
     require_address(target)
-    run_command(lambda: list_quotas(target, as_json=as_json))
+    run_command(lambda: list_quotas(target, as_json=as_json, as_csv=as_csv))
 
 
 quota.add_command(

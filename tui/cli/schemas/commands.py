@@ -11,6 +11,7 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, parse_field_values
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options
@@ -70,12 +71,13 @@ _VERSION = click.IntRange(min=1)
     "--names", "is_short", is_flag=True, help="List only the subject names. This takes a single request."
 )
 @_as_json
+@csv_option
 @_registry_options
-def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool) -> None:
+def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool, as_csv: bool) -> None:
     """List subjects with their type, versions, compatibility level and topic."""
     from ktui.tui.cli.schemas.reading import list_subjects
 
-    run_command(lambda: list_subjects(registry, is_short=is_short, as_json=as_json))
+    run_command(lambda: list_subjects(registry, is_short=is_short, as_json=as_json, as_csv=as_csv))
 
 
 @schema.command("show")

@@ -24,6 +24,7 @@ from ktui.adapters.schemas.subjects import (
     subject_topic,
 )
 from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.printing import print_json, print_lines
@@ -36,14 +37,19 @@ from ktui.widgets.text.fitting import text_width
 MAX_CONCURRENT_SUBJECTS: Final = 8
 """The maximum number of subjects fetched concurrently."""
 _TONES: Final = {"+": Tone.GOOD, "-": Tone.BAD, "~": Tone.WARN}
+_CSV_COLUMNS: Final = ("subject", "type", "versions", "compatibility", "topic")
 
 
-async def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool) -> int:
+async def list_subjects(
+    registry: SubjectRegistry, *, is_short: bool, as_json: bool, as_csv: bool = False
+) -> int:
     """Print the registry's subjects, or only their names if `is_short`, and return the exit code."""
     names = await call_registry(registry.names)
     if is_short:
         if as_json:
             print_json({"subjects": [_name_only_document(name) for name in names]})
+        elif as_csv:
+            print_csv(("subject",), map(_name_only_document, names))
         else:
             print_lines(map(safe, names))
         return ExitCode.DONE
@@ -51,6 +57,8 @@ async def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: b
     subjects = _fetch_subjects(registry, names, failed)
     if as_json:
         print_json({"subjects": [document async for document in _subject_documents(subjects)]})
+    elif as_csv:
+        print_csv(_CSV_COLUMNS, [document async for document in _subject_documents(subjects)])
     else:
         await _print_rows(names, subjects)
     for failure in failed:

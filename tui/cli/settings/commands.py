@@ -9,6 +9,7 @@ import click
 from ktui.adapters.changes.topics.configs import config_owners_from_field
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand, is_given
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
@@ -26,6 +27,7 @@ def config() -> None:
     "--documentation", "is_documented", is_flag=True, help="Show the broker's documentation for each config."
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @click.option("--topic", metavar="TOPIC", help="Show the configs of this topic.")
 @click.option("--broker", type=click.IntRange(min=0), metavar="ID", help="Show the configs of this broker.")
 @click.option("--broker-defaults", is_flag=True, help="Show the cluster-wide broker defaults.")
@@ -37,6 +39,7 @@ def show_configs(
     is_all: bool,
     is_documented: bool,
     as_json: bool,
+    as_csv: bool,
     **whose: Any,
 ) -> None:
     """Show configs and the source of each value.
@@ -55,7 +58,9 @@ def show_configs(
     (owner,) = config_owners_from_field(*selectors[0])
     require_address(target)
     run_command(
-        lambda: show_configs(target, owner, keys, is_all=is_all, is_documented=is_documented, as_json=as_json)
+        lambda: show_configs(
+            target, owner, keys, is_all=is_all, is_documented=is_documented, as_json=as_json, as_csv=as_csv
+        )
     )
 
 

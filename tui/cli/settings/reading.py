@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Final
 
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics.configs import SECRET, ConfigOwner, read_configs
@@ -12,10 +13,13 @@ from ktui.adapters.client.requests.config_values import ConfigResourceType, Conf
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.run_change import print_message
+from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
+
+_CSV_COLUMNS: Final = ("name", "value", "source", "sensitive", "read_only")
 
 
 async def show_configs(
@@ -26,6 +30,7 @@ async def show_configs(
     is_all: bool,
     is_documented: bool,
     as_json: bool,
+    as_csv: bool = False,
 ) -> int:
     """Print the configs of a topic or broker, and return the exit code.
 
@@ -45,8 +50,11 @@ async def show_configs(
             "INVALID_CONFIG",
             f"{owner.text} has no config named {missing[0]}. Use --all to list its configs.",
         )
+    entries = [_config_document(value, is_documented=is_documented) for value in selected]
+    if as_csv:
+        print_csv((*_CSV_COLUMNS, *(("documentation",) if is_documented else ())), entries)
+        return ExitCode.DONE
     if as_json:
-        entries = [_config_document(value, is_documented=is_documented) for value in selected]
         print_json({"configs": entries})
         return ExitCode.DONE
     if not selected:

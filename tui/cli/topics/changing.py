@@ -5,15 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_ids import topic_id_text
-from ktui.adapters.common.errors import GuardError
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.change_command import CONFIRMED
-from ktui.tui.cli.changes.run_change import is_interactive, prompt_line, report_lost, report_outcome
+from ktui.tui.cli.changes.run_change import check_confirmed_names, prompt_line, report_lost, report_outcome
 from ktui.tui.cli.exits import print_error, run_command
 from ktui.tui.text.formats import counted, number, size_with_unit
 from ktui.tui.text.sanitise import safe
@@ -30,7 +28,7 @@ async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirme
     Stops at the first deletion that is refused.
     """
     unique_names = list(dict.fromkeys(names))
-    _check_confirmed(unique_names, confirmed)
+    check_confirmed_names(unique_names, confirmed, "topics")
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.wait_until_reachable()
         operator = cluster.operator
@@ -47,27 +45,6 @@ async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirme
             if remaining:
                 print_error(f"not deleted: {safe(', '.join(plan.name for plan in remaining))}")
     return max(codes)
-
-
-def _check_confirmed(names: Sequence[str], confirmed: Sequence[str]) -> None:
-    """Validate the `--confirm` names before contacting the cluster or prompting the user.
-
-    Raises GuardError if a name matches none of the topics, or if a topic is unconfirmed and there is no
-    terminal to prompt on.
-    """
-    for name in confirmed:
-        if name not in names:
-            raise GuardError(
-                GuardName.NAME,
-                f"Nothing was deleted: --confirm {safe(name)} does not match any of the specified topics.",
-            )
-    missing = [name for name in names if name not in confirmed]
-    if missing and not is_interactive():
-        raise GuardError(
-            GuardName.NAME,
-            f"Nothing was deleted: {safe(missing[0])} was not confirmed. Without a terminal, confirm "
-            f"with --confirm {safe(missing[0])}.",
-        )
 
 
 async def _get_confirmation(plan: ChangePlan, confirmed: Sequence[str]) -> str | None:

@@ -8,6 +8,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
@@ -50,6 +51,7 @@ def topic() -> None:
     help="Measure messages and bytes per second for this long, e.g. 10s.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @connection_options
 def list_topics(target: ConnectionConfig, **given: Any) -> None:
     """List topics, or partitions with replication problems."""
@@ -79,8 +81,9 @@ def describe_topics(target: ConnectionConfig, topics: tuple[str, ...], *, as_jso
 @topic.command("producers")
 @click.argument("name", metavar="TOPIC")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @connection_options
-def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) -> None:
+def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, as_csv: bool) -> None:
     """List a topic's producers and their open transactions.
 
     Brokers track only idempotent producers, so other producers are not listed.
@@ -88,7 +91,7 @@ def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) -> Non
     from ktui.tui.cli.topics.producers import list_producers
 
     require_address(target)
-    run_command(lambda: list_producers(target, name, as_json=as_json))
+    run_command(lambda: list_producers(target, name, as_json=as_json, as_csv=as_csv))
 
 
 create_topic = ChangeCommand(

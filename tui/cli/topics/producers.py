@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers, fetch_topic_producers
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
+from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
 from ktui.tui.cli.text_table import table_lines
@@ -17,9 +18,13 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 
 _TITLES = ("PRODUCER", "EPOCH", "TRANSACTIONAL ID", "PARTITIONS", "LAST WRITE", "OPEN TRANSACTION")
+_CSV_COLUMNS: Final = (
+    "producer_id", "transactional_id", "partition", "epoch", "last_sequence", "last_write", "open_since_offset",
+    "transaction_status",
+)  # fmt: skip
 
 
-async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
+async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, as_csv: bool = False) -> int:
     """Print a topic's producers and their open transactions, and return the exit code.
 
     Brokers do not track producers that have no producer ID.
@@ -38,7 +43,10 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) 
     if as_json:
         print_json(producers_document(name, result))
         return ExitCode.DONE
-    if result.producers:
+    if as_csv:
+        producers = producers_document(name, result)["producers"]
+        print_csv(_CSV_COLUMNS, (producer | on for producer in producers for on in producer["partitions"]))
+    elif result.producers:
         print_lines(_producer_table_lines(result))
     else:
         print_error(

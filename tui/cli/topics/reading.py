@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.health import PartitionClass
@@ -15,11 +16,25 @@ from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_detail
 from ktui.frozen import frozen
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition, status_document, unhealthy_partitions
 from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
 from ktui.tui.cli.topics.json import describe_document, list_document
 from ktui.tui.cli.topics.text import describe_lines, list_lines, problem_lines
 from ktui.tui.text.sanitise import safe
+
+_CSV_COLUMNS: Final = (
+    "name",
+    "id",
+    "internal",
+    "partitions",
+    "replication_factor",
+    "min_isr",
+    "size_bytes",
+    "health",
+)
+_CSV_RATE_COLUMNS: Final = ("rates.messages_per_s", "rates.bytes_per_s", "rates.method")
+_CSV_PARTITION_COLUMNS: Final = ("topic", "partition", "leader", "replicas", "isr", "min_isr", "class")
 
 
 @frozen
@@ -34,6 +49,7 @@ class TopicListOptions:
     as_json: bool = False
     rates_s: float | None = None
     """The number of seconds to measure rates for, or None to skip measuring."""
+    as_csv: bool = False
 
     @property
     def is_about_partitions(self) -> bool:
@@ -77,9 +93,13 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
     topics = [topic for topic in snapshot.topics if not (question.exclude_internal and topic.is_internal)]
     if question.as_json:
         print_json(list_document(snapshot, topics, rates))
+        return ExitCode.DONE
+    if question.as_csv:
+        columns = (*_CSV_COLUMNS, *(() if rates is None else _CSV_RATE_COLUMNS))
+        print_csv(columns, list_document(snapshot, topics, rates)["topics"])
     else:
         print_lines(list_lines(snapshot, topics, rates, is_coloured=supports_colour()))
-        print_read_failures(snapshot.faults)
+    print_read_failures(snapshot.faults)
     return ExitCode.DONE
 
 
@@ -89,9 +109,9 @@ def _merge_failures(first: Iterable[ReadFailure], second: Iterable[ReadFailure])
 
 
 def _print_partitions(snapshot: ClusterSnapshot, options: TopicListOptions) -> None:
-    """Print the unhealthy partitions that match the options, worst first, as a table or JSON."""
+    """Print the unhealthy partitions that match the options, worst first, as a table, CSV or JSON."""
     problems = [problem for problem in unhealthy_partitions(snapshot) if options.wants(problem)]
-    if not options.as_json:
+    if not options.as_json and not options.as_csv:
         if problems:
             print_lines(problem_lines(problems, is_coloured=supports_colour()))
         print_read_failures(snapshot.faults)
@@ -101,7 +121,11 @@ def _print_partitions(snapshot: ClusterSnapshot, options: TopicListOptions) -> N
     document = list_document(snapshot, (topic for topic in snapshot.topics if topic.name in names))
     all_problems = status_document(snapshot, limit=None)["problems"]
     document["problems"] = [entry for entry in all_problems if (entry["topic"], entry["partition"]) in wanted]
-    print_json(document)
+    if options.as_csv:
+        print_csv(_CSV_PARTITION_COLUMNS, document["problems"])
+        print_read_failures(snapshot.faults)
+    else:
+        print_json(document)
 
 
 async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_json: bool) -> int:

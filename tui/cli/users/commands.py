@@ -6,6 +6,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
@@ -18,8 +19,9 @@ def user() -> None:
 
 @user.command("list")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
 @connection_options
-def list_users(target: ConnectionConfig, *, as_json: bool) -> None:
+def list_users(target: ConnectionConfig, *, as_json: bool, as_csv: bool) -> None:
     """List SCRAM users with their mechanisms and iterations.
 
     Kafka never returns passwords.
@@ -27,7 +29,7 @@ def list_users(target: ConnectionConfig, *, as_json: bool) -> None:
     from ktui.tui.cli.users.reading import list_users
 
     require_address(target)
-    run_command(lambda: list_users(target, as_json=as_json))
+    run_command(lambda: list_users(target, as_json=as_json, as_csv=as_csv))
 
 
 set_user = ChangeCommand("set", "set-user", "Create a SCRAM user or change a user's password.")

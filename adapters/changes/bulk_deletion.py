@@ -1,0 +1,60 @@
+"""Sends the deletions of several resources concurrently, and reports them as one outcome."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Mapping
+from typing import TypeVar
+
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.common.errors import AdapterError, RequestError
+
+T = TypeVar("T")
+
+
+async def gather_deletions(deletions: Mapping[str, Awaitable[T]]) -> dict[str, T | AdapterError]:
+    """Await all deletions, even if some fail, and return each result or error by name."""
+    results: dict[str, T | AdapterError] = {}
+    gathered = await asyncio.gather(*deletions.values(), return_exceptions=True)
+    for name, result in zip(deletions, gathered, strict=True):
+        if isinstance(result, BaseException) and not isinstance(result, AdapterError):
+            raise result
+        results[name] = result
+    return results
+
+
+def combine_deletions(
+    results: Mapping[str, ChangeEvidence | AdapterError], noun: str, *, pending: OutcomeState
+) -> ChangeEvidence:
+    """Combine the results of individual deletions, by name. Raises the first error if all of them failed.
+
+    `noun` is the plural of the resource type. `pending` is the state if a deletion is not visible yet.
+    """
+    sent = [result for result in results.values() if isinstance(result, ChangeEvidence)]
+    failed = {name: result for name, result in results.items() if isinstance(result, AdapterError)}
+    if not sent:
+        raise next(iter(failed.values()))
+    done, count = sum(evidence.is_seen for evidence in sent), len(results)
+    notes = [
+        message
+        for evidence in sent
+        for message in (evidence.sentences[1:] if evidence.is_seen else evidence.sentences)
+    ]
+    # A RequestError already names its resource.
+    notes += [
+        str(error) if isinstance(error, RequestError) else f"{name} was not deleted: {error}"
+        for name, error in failed.items()
+    ]
+    text = f"Deleted {done} {noun}." if done == count else f"Deleted {done} of {count} {noun}."
+    if any(evidence.is_unknown for evidence in sent):
+        return ChangeEvidence(text, False, notes=tuple(notes))
+    return ChangeEvidence(
+        None,
+        done == count,
+        done=text,
+        unseen=text,
+        pending=pending,
+        is_whole=not failed,
+        notes=tuple(notes),
+    )

@@ -1,0 +1,152 @@
+"""Deletes several groups with one plan. No request is sent unless every group can be deleted."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Final
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
+from ktui.adapters.changes.change import (
+    Change,
+    ChangeSubject,
+    Confirmation,
+    DocumentedChange,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.groups.coordinators import require_groups, search_groups
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operations.delete_group import (
+    DeleteGroup,
+    deletion_evidence,
+    draft_deletion,
+    reject_changed_group,
+    send_deletion,
+)
+from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.frozen import frozen
+
+MAX_BULK_GROUPS: Final = 50
+"""The maximum number of groups in one change. A longer list would be confirmed without being read."""
+
+
+@frozen
+class DeleteGroups(Change):
+    """A request to delete several groups and their committed offsets."""
+
+    groups: tuple[DeleteGroup, ...]
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """Return the names of the groups."""
+        return tuple(deletion.group for deletion in self.groups)
+
+
+class DeleteGroupsOperation(Operation[DeleteGroups]):
+    """The operation that deletes several empty groups concurrently, with one request per group."""
+
+    name = "delete-groups"
+    change = DeleteGroups
+    uses = (
+        DocumentedChange(
+            "delete several consumer groups",
+            "group delete",
+            PermissionTemplate(AclOperation.DELETE, SubjectKind.GROUP),
+        ),
+    )
+    done = "deleted"
+    fields = (Field("groups", "Groups", metavar="GROUP...", is_needed=True, is_many=True, is_here=True),)
+
+    def build_change(self, values: Values) -> DeleteGroups:
+        return DeleteGroups(tuple(map(DeleteGroup, dict.fromkeys(values["groups"]))))
+
+    def check(self, change: DeleteGroups) -> None:
+        """Raise ConfigError if there are too few or too many groups for a bulk deletion."""
+        if not 2 <= len(change.groups) <= MAX_BULK_GROUPS:
+            raise ConfigError(
+                f"A bulk deletion requires 2 to {MAX_BULK_GROUPS} groups, not {len(change.groups)}."
+            )
+
+    def subject(self, change: DeleteGroups) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.GROUP, change.names)
+
+    def topics(self, change: DeleteGroups) -> Collection[str]:
+        """Return the topics on which any of the groups has committed offsets."""
+        return sorted({topic for deletion in change.groups for topic in deletion.topics})
+
+    def confirmation(self, change: DeleteGroups) -> Confirmation:
+        return Confirmation.phrase(f"delete {len(change.groups)} groups")
+
+    def command_args(self, change: DeleteGroups) -> tuple[str, ...]:
+        confirmations = (word for name in change.names for word in ("--confirm", name))
+        return ("group", "delete", *change.names, *confirmations)
+
+    def kafka_command_args(self, change: DeleteGroups) -> tuple[str, ...]:
+        groups = (word for name in change.names for word in ("--group", name))
+        return ("kafka-consumer-groups.sh", "--delete", *groups)
+
+    async def plan(self, context: PlanContext, change: DeleteGroups) -> PlanDraft:
+        states = await require_groups(context.admin, change.names)
+        drafts = [
+            await draft_deletion(context.admin, deletion, state)
+            for deletion, state in zip(change.groups, states, strict=True)
+        ]
+        return PlanDraft(
+            DeleteGroups(tuple(draft.change for draft in drafts if isinstance(draft.change, DeleteGroup))),
+            request=f"DeleteGroups: {len(drafts)} groups, one request each",
+            undo="not possible. The committed offsets are deleted with the groups.",
+            facts=tuple(map(_plan_line, change.names, drafts)),
+            receiver="the coordinator of each group",
+        )
+
+    def parameters(self, plan: ChangePlan, change: DeleteGroups) -> Mapping[str, object]:
+        """Return the plan's facts for the audit log."""
+        return {"facts": list(plan.facts)}
+
+    async def recheck(self, admin: AdminClient, change: DeleteGroups) -> None:
+        """Raise RequestError if any group has changed since it was planned, so that no request is sent."""
+        for deletion, state in zip(change.groups, await require_groups(admin, change.names), strict=True):
+            reject_changed_group(deletion, state)
+
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteGroups) -> ChangeEvidence:
+        context.report_sent(plan)
+        responses = await gather_deletions(
+            {deletion.group: send_deletion(context, deletion) for deletion in change.groups}
+        )
+        gone = await _wait_until_gone(
+            context, {name for name, lost in responses.items() if not isinstance(lost, AdapterError)}
+        )
+        results = {
+            name: lost
+            if isinstance(lost, AdapterError)
+            else deletion_evidence(name, lost, is_gone=name in gone)
+            for name, lost in responses.items()
+        }
+        return combine_deletions(results, "groups", pending=OutcomeState.INCOMPLETE)
+
+
+async def _wait_until_gone(context: ApplyContext, names: set[str]) -> set[str]:
+    """Poll until no broker lists the groups or the wait times out, and return the groups known to be gone."""
+    gone: set[str] = set()
+
+    async def read_gone() -> set[str]:
+        listed, silent = await search_groups(context.admin, names)
+        if not silent:  # A broker that did not respond may still have any of the groups.
+            gone.update(names - listed.keys())
+        return gone
+
+    if names:
+        await context.wait_for_proof(Proof(names, read_gone))
+    return gone
+
+
+def _plan_line(group: str, draft: PlanDraft) -> str:
+    """Return a line with the group's number of offsets and its first few topics."""
+    summary, *topics = draft.facts
+    examples = ", ".join(topics[:3]) + (", ..." if len(topics) > 3 else "")
+    return f"{group}: {summary}" + (f" ({examples})" if topics else "")

@@ -1,0 +1,89 @@
+"""`ktui group delete` with several groups."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
+from ktui.tui.cli.changes import run_change
+from ktui.tui.cli.groups.deleting import delete_groups
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_groups import LittleGroups, with_groups
+from tests.adapters.changes.operations.test_groups import MEMBER
+
+BOTH = ("billing", "audit")
+TARGET = ConnectionConfig()
+
+
+@pytest.fixture
+def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
+    admin = FakeAdmin()
+    groups = with_groups(admin)
+    groups.offsets["audit"] = {("others", 0): 1}
+
+    @asynccontextmanager
+    async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
+        paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+        executor = ChangeExecutor(admin, target, paths=paths, patience=WaitPolicy(0.02, 0.005))
+        yield SimpleNamespace(operator=executor, wait_until_reachable=AsyncMock())
+
+    monkeypatch.setattr(run_change, "open_cluster", open_cluster)
+    return groups
+
+
+async def test_confirmed_groups_are_deleted(groups: LittleGroups, capsys: pytest.CaptureFixture[str]) -> None:
+    assert await delete_groups(TARGET, (*BOTH, "audit"), BOTH) == 0
+    assert (capsys.readouterr().out, groups.offsets) == ("Deleted 2 groups.\n", {})
+
+
+async def test_one_prompt_shows_every_group(groups: LittleGroups, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(run_change, "is_interactive", lambda: True)
+    monkeypatch.setattr(run_change, "prompt_line", prompt := AsyncMock(return_value="delete 2 groups"))
+    assert await delete_groups(TARGET, BOTH, ("billing",)) == 0
+    prompt.assert_awaited_once_with(
+        "billing: 2 offsets on 1 topic will be deleted (orders)\n"
+        "audit: 1 offset on 1 topic will be deleted (others)\n"
+        "Type delete 2 groups to continue: "
+    )
+    assert not groups.offsets
+
+
+@pytest.mark.parametrize("confirmed", [(), ("billing",), (*BOTH, "other"), ("delete 2 groups",)])
+async def test_every_group_must_be_confirmed(groups: LittleGroups, confirmed: tuple[str, ...]) -> None:
+    with pytest.raises(GuardError, match="Nothing was deleted"):
+        await delete_groups(TARGET, BOTH, confirmed)
+    assert len(groups.offsets) == 2
+
+
+async def test_one_obstacle_keeps_all_groups(groups: LittleGroups) -> None:
+    with pytest.raises(GuardError, match="others is protected"):
+        await delete_groups(ConnectionConfig(protected_topics=("others",)), BOTH, BOTH)
+    with pytest.raises(RequestError, match="Group typo does not exist"):
+        await delete_groups(TARGET, (*BOTH, "typo"), (*BOTH, "typo"))
+    with pytest.raises(ConfigError, match="2 to 50 groups, not 51"):
+        await delete_groups(TARGET, [str(number) for number in range(51)], ())
+    groups.members["audit"] = [MEMBER]
+    with pytest.raises(RequestError, match="audit was not deleted"):
+        await delete_groups(TARGET, BOTH, BOTH)
+    assert len(groups.offsets) == 2
+
+
+async def test_a_partial_deletion_exits_4(groups: LittleGroups, capsys: pytest.CaptureFixture[str]) -> None:
+    groups.errors[ApiKey.DELETE_GROUPS] = [ErrorCode.NON_EMPTY_GROUP]
+    assert await delete_groups(TARGET, BOTH, BOTH) == 4
+    (kept,) = groups.offsets
+    errors = capsys.readouterr().err
+    assert "Deleted 1 of 2 groups." in errors
+    assert f"{kept} was not deleted: it now has active members." in errors

@@ -1,0 +1,26 @@
+"""The CSV format of exported tables."""
+
+from __future__ import annotations
+
+import csv
+import io
+
+import pytest
+
+from ktui.tui.exports.csv_table import csv_line, csv_lines
+
+
+@pytest.mark.parametrize("text", ["=1+1", "+1", "-5", "@SUM(A1)"])
+def test_text_that_looks_like_a_formula_gets_a_prefix(text: str) -> None:
+    assert csv_line([text, [text, "b"], f"a{text}"]) == f"'{text},'{text} b,a{text}"
+
+
+def test_numbers_are_exact_and_unknown_is_empty() -> None:
+    cells = [-5, -0.25, 2**63 - 1, 2e7, 0, None, True, False, [1, 2]]
+    assert csv_line(cells) == "-5,-0.25,9223372036854775807,20000000,0,,true,false,1 2"
+
+
+def test_a_csv_reader_gets_the_same_text_back() -> None:
+    rows = [[text] for text in ("a,b", 'say "hi"', "two\nlines", "cr\r", " padded ", "\x1b[31m", "日本", "")]
+    text = "".join(f"{line}\n" for line in csv_lines(["name"], rows))
+    assert list(csv.reader(io.StringIO(text, newline=""))) == [["name"], *rows]
