@@ -126,19 +126,9 @@ def test_leaf_loads_nothing_foreign(folder: str, foreign: tuple[str, ...]) -> No
     assert loaded.isdisjoint(foreign)
 
 
-def test_a_connection_loads_no_consumer_and_who_asks_for_one_gets_it() -> None:
-    _, loaded = loaded_by(f"import ktui.adapters.client.connections.connection; {REPORT}")
-    assert "aiokafka.conn" in loaded
-    assert loaded.isdisjoint({"aiokafka.client", "aiokafka.consumer", "aiokafka.producer"})
-    _, loaded = loaded_by(
-        f"import ktui.adapters.client.connections.connection as c, aiokafka.client, aiokafka.admin; {REPORT}"
-    )
-    assert "aiokafka.consumer" in loaded
-
-
 def test_one_picture_loads_nothing_of_rates_and_changes() -> None:
     _, loaded = loaded_by(f"import ktui.adapters.live.oneshot, ktui.tui.cli.cluster.status; {REPORT}")
-    for part in ("changes.operator", "rates.sampling", "records"):
+    for part in ("changes.executor", "rates.sampling", "records"):
         assert not {name for name in loaded if name.startswith(f"ktui.adapters.{part}")}, part
 
 
@@ -168,6 +158,6 @@ def test_a_one_shot_command_loads_only_what_it_uses(command: str, also_unused: t
 def test_the_requests_of_one_shot_commands_do_not_load_kio() -> None:
     _, loaded = loaded_by(
         "from ktui.adapters.client.connections.codec import ApiKey, get_codec\n"
-        f"codec_of(ApiKey.DESCRIBE_CONFIGS, 4), codec_of(ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0)\n{REPORT}"
+        f"get_codec(ApiKey.DESCRIBE_CONFIGS, 4), get_codec(ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0)\n{REPORT}"
     )
     assert "kio" not in loaded

@@ -21,8 +21,10 @@ from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSp
 from tests.integration.broker_by_hand import by_hand, cut_off
 from tests.integration.secured import Secured
 from tests.integration.watching import Watcher, row, watching, watching_brokers
+from tests.support.clients.independent import wait_until
 from tests.support.figures import Report
 from tests.support.network import far_network
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -77,6 +79,9 @@ def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
         watcher.wait("a broker has two disks")
         client.create("there", assignment=SPREAD * [[3]])
         client.create("also-there", assignment=SPREAD * [[1, 3]])
+        wait_until(
+            lambda: any(second.glob("also-there-*")), SERVER_PATIENCE_S, "the follower uses the second disk"
+        )
         second.rename(pulled_out)
         view = watcher.wait_for(
             "one of them is lost",

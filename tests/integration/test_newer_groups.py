@@ -78,6 +78,7 @@ def test_a_share_group(real: Real) -> None:
     )
     with Terminal(ktui("-b", real.cluster.bootstrap_servers), columns=120, rows=30) as terminal:
         terminal.wait_for("● OK", 60)
+        member.assigned()  # A heartbeat, so that the session does not expire on a slow machine.
         terminal.press("6")
         terminal.wait_for(lambda lines: any("sharing" in line and "share" in line for line in lines), 30)
         terminal.press(":")

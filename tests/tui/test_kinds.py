@@ -26,11 +26,11 @@ CENTRE = sorted(
     for path in (TUI / folder).glob("*.py")
 )
 KIND = re.compile(r"connector|subject_registry|quota|scram|acls?\b|consumer", re.IGNORECASE)
-OF_ALL = {"kinds.cluster", "kinds.topics", "overview", "problems", "events", "topic", "topics"}
+OF_ALL = {"resources.cluster", "resources.topics", "overview", "problems", "events", "topic", "topics"}
 """What all kinds have in common: the cluster as a whole, and the topic under the cursor."""
 LISTS = {"actions/permissions.py", "views/keys.py"}
 """The page of the manual; the order in which keys of all kinds get room in the last line."""
-KNOWN = {"console/state.py": {".connectors", ".ConnectorsView"}, "actions/selected.py": {"partitions"}}
+KNOWN = {"console/state.py": {".connectors", ".ConnectorsSnapshot"}, "actions/selection.py": {"partitions"}}
 """A part of the picture of the cluster; the field of a change that is called like a screen."""
 
 

@@ -93,11 +93,7 @@ def run_console(
     ask: ClusterPicker | None = None,
     others: ClusterSwitcher | None = None,
 ) -> int:
-    """Run the console until the user quits.
-
-    To switch clusters, the console shows the cluster list of `others`, or else calls `ask`. Textual is imported
-    only here, after all validation has passed.
-    """
+    """Run the console until the user quits. Clusters are switched with the list of `others`, or else with `ask`."""
     if (refusal := terminal.unsupported_terminal_reason()) is not None:
         print_error(refusal)
         return ExitCode.NO_CONNECTION
@@ -109,17 +105,15 @@ def run_console(
         if target.via is not None and not terminal.is_served():  # a browser visitor cannot be prompted
             target.via.log_in()
         is_topic_list = screen == "topics" and topic is None
-        with (
-            first_frame(display_name, "connecting…", detect_charset(config.wants_ascii)),
-            freeze_allocations(MIN_OBJECTS_TO_FREEZE),
-        ):
+        charset = detect_charset(config.wants_ascii)
+        with first_frame(display_name, "connecting…", charset), freeze_allocations(MIN_OBJECTS_TO_FREEZE):
             feed = (others and others.existing_feed(target)) or _start_feed(
                 target, display_name, config, has_topics=is_topic_list
             )
             if others is not None:
                 others.mark_opened(feed, primary_address(target))
 
-            from ktui.tui.application.app import KtuiApp
+            from ktui.tui.application.app import KtuiApp  # Slow, so it waits until validation has passed.
 
             settings = replace(
                 _build_settings(target, display_name, config, feed.lock),
@@ -135,11 +129,8 @@ def run_console(
             exit_console(app, feed if others is None else others.stoppable_for(feed))
         if others is None:
             feed.stop()
-        target, screen, topic = (
-            others.choose_next(feed, primary_address(target)) if others else ask(target),
-            None,
-            None,
-        )
+        target = others.choose_next(feed, primary_address(target)) if others else ask(target)
+        screen = topic = None
 
 
 def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topics: bool) -> Feed:

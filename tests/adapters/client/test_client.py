@@ -263,7 +263,7 @@ async def test_a_controller_that_keeps_moving_is_reported(client: KafkaClient) -
 
 async def test_without_a_controller_nothing_is_sent(cluster: FakeCluster, client: KafkaClient) -> None:
     cluster.is_kraft, cluster.controllers, send = False, [-1], Script("ok")
-    with pytest.raises(NoResponseError, match="nothing was sent"):
+    with pytest.raises(NoResponseError, match="Nothing was sent"):
         await client.on_controller(send, 0.02)
     assert send.sent == []
 

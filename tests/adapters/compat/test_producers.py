@@ -49,7 +49,7 @@ class FakeConnection:
     def abort(self) -> None:
         self.is_open = False
 
-    async def closed(self) -> None:
+    async def wait_closed(self) -> None:
         pass
 
 

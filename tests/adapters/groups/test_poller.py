@@ -150,7 +150,7 @@ async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     for module in (group_lists, watch_module):
-        monkeypatch.setattr(module, "SETTLES_S", 0.05)
+        monkeypatch.setattr(module, "COORDINATOR_SETTLE_S", 0.05)
     monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
     one, two, three = Coordinator(["g"]), Coordinator([]), Coordinator([])
     told: list[GroupsSnapshot] = []
@@ -179,7 +179,7 @@ async def test_groups_are_watched_that_nobody_looks_at(
     monkeypatch.setattr(schedule, "START_S", 0.0)
     monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
     monkeypatch.setattr(watch_module, "IDLE_STEP_S", 0.05)
-    for name in ("LEAST_ROUND_S", "LATE_ROUND_S"):
+    for name in ("MIN_CYCLE_S", "PRIORITY_CYCLE_S"):
         monkeypatch.setattr(watch_module, name, 3_600.0)
     one, two = Coordinator(names(0, 120)), Coordinator(names(120, 3))
     async with watching(one, two) as watch:
@@ -199,7 +199,7 @@ async def test_a_group_out_of_sight_that_stands_still_is_looked_at_more_closely(
     """Who reads it, and since when its first unread record waits; of one that nobody reads that can wait."""
     monkeypatch.setattr(schedule, "START_S", 0.0)
     monkeypatch.setattr(lag, "MIN_WINDOW_S", 0.05)
-    for name in ("LEAST_ROUND_S", "LATE_ROUND_S", "IDLE_STEP_S"):
+    for name in ("MIN_CYCLE_S", "PRIORITY_CYCLE_S", "IDLE_STEP_S"):
         monkeypatch.setattr(watch_module, name, 0.1)
     coordinator = Coordinator(["left", "read"])
     groups = [

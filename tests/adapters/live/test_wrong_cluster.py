@@ -33,7 +33,7 @@ ID_REQUESTS = {ApiKey.API_VERSIONS, ApiKey.METADATA}
 def patient_probes(monkeypatch: pytest.MonkeyPatch) -> None:
     """On a busy machine, a probe that timed out would hide the mismatch."""
     for module in (brokers, connect, mismatches):
-        monkeypatch.setattr(module, "QUICK_S", PATIENCE_S)
+        monkeypatch.setattr(module, "QUICK_TIMEOUT_S", PATIENCE_S)
 
 
 @pytest.fixture

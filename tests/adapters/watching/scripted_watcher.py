@@ -46,8 +46,8 @@ class ScriptedSight:
     def __init__(self, limits: ProblemLimits) -> None:
         self.limits = limits
         self.picture = ClusterState()
-        self.blindness: str | None = None
-        self.shut_out = None
+        self.unavailable_reason: str | None = None
+        self.access_error = None
         self.hidden_topics: set[str] = set()
         self.silent_s = 0.0
 

@@ -61,7 +61,7 @@ def test_a_red_alert_is_not_downgraded_without_evidence() -> None:
     with ScriptedWatcher() as watcher:
         watcher.show(without_broker_3(1), 120)
         assert watcher.show(without_broker_3(1, min_isr=None), 120) == []
-        watcher.script.blindness = "no answer"
+        watcher.script.unavailable_reason = "no answer"
         assert rows(watcher.show(without_broker_3(1, 2), 120)) == ["firing red watcher-blind"]
 
 

@@ -23,7 +23,7 @@ run_command(work)
 
 
 @pytest.mark.parametrize(
-    "work", ["await Output().write(['x' * 1_000_000])", "print_lines(['x' * 1_000_000])"]
+    "work", ["await AsyncStdout().write(['x' * 1_000_000])", "print_lines(['x' * 1_000_000])"]
 )
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_signal_ends_a_command_whose_reader_stands_still(work: str, number: signal.Signals) -> None:
@@ -41,7 +41,7 @@ def test_a_signal_ends_a_command_whose_reader_stands_still(work: str, number: si
 
 def test_what_the_locale_cannot_write_is_written_as_its_number() -> None:
     command = subprocess.run(
-        [sys.executable, "-c", PROGRAM.format(work="await Output().write(['a→b'])")],
+        [sys.executable, "-c", PROGRAM.format(work="await AsyncStdout().write(['a→b'])")],
         env={"PYTHONIOENCODING": "latin-1"},
         capture_output=True,
         timeout=PROCESS_PATIENCE_S,

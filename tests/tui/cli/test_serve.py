@@ -119,7 +119,7 @@ def test_a_textual_serve_that_would_not_ask_who_visits_is_refused(
 
     monkeypatch.delattr(server.Server, part)
     monkeypatch.setattr(server.web, "run_app", lambda *_, **__: pytest.fail("it listens"))
-    with pytest.raises(ConfigError, match=f"has no {part}, .* textual-serve=="):
+    with pytest.raises(ConfigError, match=f"needs its {part} .* textual-serve=="):
         ConsoleServer("true", host="127.0.0.1").serve()
 
 

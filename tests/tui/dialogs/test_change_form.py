@@ -56,7 +56,7 @@ def test_what_is_wrong_stands_at_its_field() -> None:
 def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stands_first() -> None:
     reset = OPERATIONS_BY_NAME["reset-offsets"]
     asked = ChangeForm(reset, "", {"group": "g"}, NOW, ClusterSnapshot(), offered={"aim": "skip one record"})
-    to, *lines, _ = asked._input_specs
+    to, *lines, _ = asked._specs
     assert (to.choices[0], len(to.choices), to.lists_choices) == ("skip one record", 7, True)
     assert {spec.label: spec.when for spec in lines} == {
         label: ("aim", {choice})

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from dataclasses import replace
+from functools import reduce
 from typing import Any, TypeVar
 
 import click
@@ -155,23 +156,17 @@ def build_tail_spec(
             "--key and --key-regex cannot be used together. Move one of the conditions to --where."
         )
     now_ms = time.time_ns() // 1_000_000
-    record_filter = Filter()
+    filters = []
     if partitions:
-        record_filter = record_filter.intersect(
-            Filter((), _parse_option(parse_partition_list, ",".join(partitions)))
-        )
+        filters.append(Filter((), _parse_option(parse_partition_list, ",".join(partitions))))
     if key is not None:
-        record_filter = record_filter.intersect(
-            Filter((conditions.KeyIs(_parse_option(key_bytes, key, KeyFormat(key_format))),))
-        )
+        filters.append(Filter((conditions.KeyIs(_parse_option(key_bytes, key, KeyFormat(key_format))),)))
     if key_regex is not None:
-        record_filter = record_filter.intersect(
-            Filter((conditions.KeyMatches(_parse_option(compile_regex, key_regex)),))
-        )
+        filters.append(Filter((conditions.KeyMatches(_parse_option(compile_regex, key_regex)),)))
     if trace is not None:
-        record_filter = record_filter.intersect(Filter((_parse_option(trace_condition, trace),)))
-    for text in where:
-        record_filter = record_filter.intersect(_parse_option(parse_filter, text, now_ms))
+        filters.append(Filter((_parse_option(trace_condition, trace),)))
+    filters += [_parse_option(parse_filter, text, now_ms) for text in where]
+    record_filter = reduce(Filter.intersect, filters, Filter())
     if record_filter.contradiction is not None:
         raise click.UsageError(f"{record_filter.contradiction[0].upper()}{record_filter.contradiction[1:]}.")
     default = LATEST if follows else EARLIEST

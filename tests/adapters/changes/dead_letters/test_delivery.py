@@ -116,7 +116,7 @@ def test_a_run_is_incomplete_if_a_requested_record_stays(stage: Stage) -> None:
 
 def test_no_transactions_is_suggested_only_with_its_consequence(stage: Stage) -> None:
     stage.little.errors[ApiKey.FIND_COORDINATOR] = (ErrorCode.COORDINATOR_NOT_AVAILABLE, None)
-    with pytest.raises(RequestError, match=r"Try again .* --no-transactions, .* may send records twice"):
+    with pytest.raises(RequestError, match=r"Try again .* --no-transactions\. .* may send records twice"):
         stage.send()
 
 

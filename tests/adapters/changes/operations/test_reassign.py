@@ -309,7 +309,7 @@ async def test_where_partitions_are_is_not_guessed(
     async def silent(_names: object) -> Any:
         raise NoResponseError("broker 1: no answer")
 
-    monkeypatch.setattr(admin, "topics_named", silent)
+    monkeypatch.setattr(admin, "describe_topics", silent)
     cluster.arrive(*ORDERS)
     with pytest.raises(UnknownOutcomeError, match="the current replica assignments cannot be read"):
         await task

@@ -164,7 +164,7 @@ async def test_nothing_is_deleted_for_good_while_it_is_not_known_who_refers_to_i
     def is_silent(version: SubjectVersion) -> tuple[SubjectVersion, ...]:
         raise RegistryError("no response from the registry")
 
-    monkeypatch.setattr(registry, "referring", is_silent)
+    monkeypatch.setattr(registry, "referenced_by", is_silent)
     with pytest.raises(RequestError, match="did not report whether other schemas reference it"):
         await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
     plan = await operator.plan(DeleteSchema(registry, "orders-value"))

@@ -36,16 +36,16 @@ LATE_S: Final = 2.0
 DENIED: Final = 31
 TIMED_OUT: Final = 7
 _OF_ADMIN: Final = (
-    "identity", "topic", "topics_named", "overrides", "defaults", "bytes_on_disk", "create", "delete", "writer",
+    "identity", "topic", "describe_topics", "overrides", "defaults", "bytes_on_disk", "create", "delete", "writer",
 )  # fmt: skip
 _WORKER: Final = (
-    "cluster_id", "connector", "configuration", "declared", "check", "offsets", "create", "send",
+    "cluster_id", "connector", "configuration", "declared_passwords", "validate", "offsets", "create", "send",
 )  # fmt: skip
 _REGISTRY: Final = (
-    "numbers", "version", "referring", "own_rule", "general_rule", "verdict", "find", "register", "set_rule",
-    "delete",
+    "version_numbers", "version", "referenced_by", "subject_compatibility", "global_compatibility",
+    "test_compatibility", "find", "register", "set_compatibility", "delete",
 )  # fmt: skip
-_CHANGING: Final = frozenset({"create", "delete", "send", "register", "set_rule"})
+_CHANGING: Final = frozenset({"create", "delete", "send", "register", "set_compatibility"})
 _STATE: Final = ("topics", "brokers", "moving", "registered", "cut", "offsets", "rules", "users", "quotas")
 
 

@@ -60,7 +60,7 @@ class Run:
     is_done: bool
     is_touched: bool
     is_judged: bool
-    """Whether it ended through `endings.ended`."""
+    """Whether it ended through `evaluate_evidence`."""
     faults: Faults
 
 

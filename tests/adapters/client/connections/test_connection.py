@@ -256,7 +256,7 @@ async def test_requests_and_versions() -> None:
         assert connection.is_open
         connection.abort()
         assert not connection.is_open
-        await connection.closed()
+        await connection.wait_closed()
 
 
 async def test_a_large_answer() -> None:

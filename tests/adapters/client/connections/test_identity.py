@@ -194,4 +194,4 @@ def test_only_probes_of_one_address_use_a_pool_without_an_identity() -> None:
         if isinstance(node, ast.Call) and ast.unparse(node.func) == "BrokerPool"
         if all(keyword.arg != "identity" for keyword in node.keywords)
     ]
-    assert sorted(unverified) == ["checkup.py", "detected_security.py"]
+    assert sorted(unverified) == ["detected_security.py", "diagnostics.py"]

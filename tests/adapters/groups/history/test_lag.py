@@ -47,7 +47,7 @@ class Ends:
     def last(self, key: TopicPartition) -> int:
         return 0
 
-    async def ask(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
+    async def fetch(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
         for at_ms in moments:
             if at_ms not in self.found:
                 asked = self.keys if keys is None else self.keys & set(keys)
@@ -59,7 +59,7 @@ class Ends:
 class Following:
     def __init__(self, *_: object) -> None: ...
 
-    async def ask(self, places: Iterable[PartitionOffset]) -> None: ...
+    async def fetch(self, places: Iterable[PartitionOffset]) -> None: ...
 
     def after(self, place: PartitionOffset) -> int:
         return place.offset

@@ -356,7 +356,7 @@ async def test_nothing_can_be_written(server: FakeServer, opened: Opened, write:
         session._send_request(write)
     public = {name for name in dir(session) if not name.startswith("_")}
     assert public == {
-        "start", "close", "state", "failure", "failed_rounds", "heard_at", "waiting_since", "under_way",
+        "start", "close", "state", "failure", "failed_rounds", "heard_at", "waiting_since", "timeout_error",
         "get", "children", "read_many", "watch_tree",
     }  # fmt: skip
     assert isinstance(session, ZNodeReader)

@@ -77,7 +77,7 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
     async def snapshot() -> ClusterSnapshot:
         if not silences:
             raise asyncio.CancelledError
-        cluster.silence = silences.pop(0)
+        cluster.connection_error = silences.pop(0)
         return kraft([])
 
     async def nobody_asked(_: ConnectionConfig) -> None:
@@ -87,10 +87,14 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
-    async def as_reached(told: ClusterSnapshot) -> ClusterSnapshot:
+    async def with_reachability(told: ClusterSnapshot) -> ClusterSnapshot:
         return told
 
-    cluster.snapshot, cluster.as_reached, cluster.with_internal_topics = snapshot, as_reached, as_reached
+    cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
+        snapshot,
+        with_reachability,
+        with_reachability,
+    )
     monkeypatch.setattr("ktui.adapters.live.oneshot.open_cluster", open_cluster)
     monkeypatch.setattr("ktui.adapters.polling.head_start.prefetch_metadata", nobody_asked)
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))

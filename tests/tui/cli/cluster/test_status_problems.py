@@ -73,7 +73,7 @@ async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
     async def no_fault() -> None:
         """The other brokers are reachable."""
 
-    poll = SimpleNamespace(kind=SimpleNamespace(refusing=refusing))
+    poll = SimpleNamespace(kind=SimpleNamespace(find_refusing_brokers=refusing))
     asked: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault)
     seen = await OpenCluster.with_reachability(
         asked, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
@@ -87,19 +87,23 @@ async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
 def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     """A red problem that leaves the cluster healthy enough for the exit code."""
     lost = DiskSizes(1, {}, {1: (LogDirUsage("/a", "KafkaStorageException", None, None),)})
-    cluster = SimpleNamespace(silence=None)
+    cluster = SimpleNamespace(connection_error=None)
 
     async def snapshot() -> ClusterSnapshot:
         return replace(small(), sizes=lost)
 
-    async def as_reached(told: ClusterSnapshot) -> ClusterSnapshot:
+    async def with_reachability(told: ClusterSnapshot) -> ClusterSnapshot:
         return told
 
     @asynccontextmanager
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
-    cluster.snapshot, cluster.as_reached, cluster.with_internal_topics = snapshot, as_reached, as_reached
+    cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
+        snapshot,
+        with_reachability,
+        with_reachability,
+    )
     monkeypatch.setattr(oneshot, "open_cluster", open_cluster)
 
 

@@ -46,14 +46,18 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, 
     async def snapshot() -> ClusterSnapshot:
         return told["snapshot"]
 
-    async def as_reached(told: ClusterSnapshot) -> ClusterSnapshot:
+    async def with_reachability(told: ClusterSnapshot) -> ClusterSnapshot:
         return told
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[Any]:
         pool = SimpleNamespace(link=lambda *_, **__: members, address_of=KnownBrokers().address_of)
         yield SimpleNamespace(
-            with_internal_topics=as_reached, as_reached=as_reached, snapshot=snapshot, silence=None, pool=pool
+            with_internal_topics=with_reachability,
+            with_reachability=with_reachability,
+            snapshot=snapshot,
+            connection_error=None,
+            pool=pool,
         )
 
     monkeypatch.setattr(oneshot, "open_cluster", open_cluster)

@@ -47,7 +47,7 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
-        yield SimpleNamespace(operator=operator, reached=reached)
+        yield SimpleNamespace(operator=operator, wait_until_reachable=reached)
 
     monkeypatch.setattr(changing, "open_cluster", open_cluster)
     return made

@@ -45,7 +45,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LittleCluster:
 
     @asynccontextmanager
     async def open_cluster(_target: ConnectionConfig, **_: bool) -> AsyncIterator[SimpleNamespace]:
-        yield SimpleNamespace(operator=operator, snapshot=snapshot, reached=snapshot)
+        yield SimpleNamespace(operator=operator, snapshot=snapshot, wait_until_reachable=snapshot)
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)
     return LittleCluster(admin)

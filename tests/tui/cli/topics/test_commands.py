@@ -73,7 +73,7 @@ class FakeCluster:
         self.snapshots += 1
         return SNAPSHOT
 
-    async def reached(self) -> None:
+    async def wait_until_reachable(self) -> None:
         """A broker has answered."""
 
 

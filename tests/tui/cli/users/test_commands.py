@@ -39,7 +39,7 @@ def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleUsers:
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
-        yield SimpleNamespace(operator=operator, reached=reached)
+        yield SimpleNamespace(operator=operator, wait_until_reachable=reached)
 
     monkeypatch.setattr(run_change, "open_cluster", open_cluster)
     monkeypatch.setattr(change_command, "run_command", lambda work: asyncio.run(work()))
