@@ -86,6 +86,7 @@ class ChangeExecutor:
         self.admin = admin
         """The admin client, which callers may use for the reads they need to choose a change."""
         self._target = target
+        self.is_dry_run = target.is_dry_run
         self._principal = principal
         self._guard = ChangeGuard.from_config(target, lock)
         self._paths = paths or ChangePaths()
@@ -190,8 +191,10 @@ class ChangeExecutor:
 
         Raises `GuardError` if a guard stopped the change, RequestError if the cluster refused it, and
         `UnknownOutcomeError` if it was sent but not confirmed. Any other AdapterError means that it was not sent,
-        and its message says so.
+        and its message says so. In a dry run, it always raises `GuardError`.
         """
+        if self.is_dry_run:
+            raise GuardError(GuardName.DRY_RUN, "Nothing was changed, because this is a dry run.")
         try:
             return await self._apply(plan, typed, report)
         except (GuardError, RequestError, UnknownOutcomeError, ConfigError):

@@ -25,6 +25,7 @@ from ktui.frozen import frozen
 class GuardName(StrEnum):
     """The names of the guards, in the order in which they are checked."""
 
+    DRY_RUN = "dry-run"
     READ_ONLY = "read-only"
     LOCKED = "locked"
     CLUSTER = "wrong-cluster"

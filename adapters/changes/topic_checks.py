@@ -15,6 +15,10 @@ _PROPAGATION_WAIT: Final = WaitPolicy(wait_s=10.0)
 """The wait for all brokers to learn of a new topic, which takes longer just after a controller change."""
 
 
+class TopicMissingError(RequestError):
+    """Raised when a topic does not exist, as opposed to one that was recreated or that only some brokers report."""
+
+
 async def require_topic(admin: AdminClient, name: str, topic_id: bytes | None = None) -> TopicDescription:
     """Describe a topic that must exist and, if `topic_id` is given, must have that ID.
 
@@ -56,7 +60,7 @@ async def check_topic_unchanged(
 
 def _topic_missing_error(name: str) -> RequestError:
     text = f"Topic {name} does not exist, or you are not authorized to describe it."
-    return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+    return TopicMissingError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
 def _brokers_disagree_error(name: str) -> RequestError:

@@ -47,6 +47,22 @@ class CliCommand(click.Command):
     }
     """The shared options, by the heading under which they follow the command's own options."""
 
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        return super().parse_args(ctx, self.native_args(ctx, args))
+
+    def native_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Return the arguments with the flags of Kafka's own tools translated. Raises UsageError."""
+        if ctx.resilient_parsing or not args:
+            return args
+        if not ctx.allow_interspersed_args and not args[0].startswith("-"):  # All belong to a subcommand.
+            return args
+        known = {flag for param in self.get_params(ctx) for flag in (*param.opts, *param.secondary_opts)}
+        if all(word.partition("=")[0] in known for word in args if word.startswith("--")):
+            return args
+        from ktui.tui.cli.kafka_flags import translate_kafka_flags
+
+        return translate_kafka_flags(ctx, args)
+
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         options = [param for param in self.get_params(ctx) if isinstance(param, click.Option)]
         by_flag = {flag: option for option in options for flag in option.opts}

@@ -161,6 +161,12 @@ ascii_option = click.option(
     help="Force or disable ASCII symbols and borders.  [default: detected from the locale and TERM]",
 )
 
+_DRY_RUN: Final = "is_dry_run"
+dry_run_option: Final = click.option(
+    "--dry-run", _DRY_RUN, is_flag=True, help="Show the plan without changing anything."
+)
+"""The option of every command that changes something. `connection_options` stores its value in the target."""
+
 _CONNECTION_PARAMS: Final = frozenset({
     "bootstrap_server", "bootstrap_controller", "zookeeper", "command_config", "controller_command_config",
     "zk_config", "via", "profile", "live_log", "read_only", "allow_writes", "expect_cluster_id", "timeout_s",
@@ -182,12 +188,28 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
         for name in _CONNECTION_PARAMS & root_options.keys():
             if context.get_parameter_source(name) is not ParameterSource.COMMANDLINE:
                 given[name] = root_options[name]
-        target = context.meta[TARGET] = pop_target(given)
+        is_dry_run = _pop_dry_run(context, given)
+        target = pop_target(given)
+        if is_dry_run:
+            from dataclasses import replace
+
+            target = replace(target, is_dry_run=True)
+        context.meta[TARGET] = target
         if target.via is not None:
             target.via.log_in()
         return command(target=target, **given)
 
     return add_connection_options(with_target)
+
+
+def _pop_dry_run(context: click.Context, given: dict[str, Any]) -> bool:
+    """Remove `--dry-run` from `given` and return its value. Raises UsageError if `--execute` was also given."""
+    is_dry_run = bool(given.pop(_DRY_RUN, False))
+    if is_dry_run and any(
+        given[param.name or ""] for param in context.command.params if "--execute" in param.opts
+    ):
+        raise click.UsageError("--dry-run and --execute cannot be used together. Nothing was changed.")
+    return is_dry_run
 
 
 def add_connection_options(command: Callable[..., R]) -> Callable[..., R]:

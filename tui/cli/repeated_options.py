@@ -39,7 +39,7 @@ class StrictCommand(CliCommand):
         return True
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        typed = args[ctx.meta.get(FORWARDED_ARG_COUNT, 0) :]  # A copy, because the parser consumes its list.
+        typed = self.native_args(ctx, args[ctx.meta.get(FORWARDED_ARG_COUNT, 0) :])
         rest = super().parse_args(ctx, args)
         if not ctx.resilient_parsing and self.is_strict(ctx):
             self._reject_repeats(ctx, typed)

@@ -104,7 +104,7 @@ class LazyGroup(CommandGroup):
         return list(_MODULES)
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        ctx.meta[ROOT_ARGUMENTS] = list(args)
+        ctx.meta[ROOT_ARGUMENTS] = self.native_args(ctx, list(args))
         return super().parse_args(ctx, args)
 
     def invoke(self, ctx: click.Context) -> Any:

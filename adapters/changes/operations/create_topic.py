@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
@@ -42,6 +43,8 @@ from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.parsing.fields import Values
+
+_BEING_DELETED: Final = "is still being deleted"
 
 
 class CreateTopicOperation(Operation[CreateTopic]):
@@ -226,6 +229,11 @@ def _matches_request(topic: TopicDescription, change: CreateTopic) -> bool:
     return change.replication_factor is None or factors == {change.replication_factor}
 
 
+def is_existing_topic_error(error: RequestError) -> bool:
+    """Return whether a creation failed because the topic exists and is not about to disappear."""
+    return error.code == ErrorCode.TOPIC_ALREADY_EXISTS and _BEING_DELETED not in str(error)
+
+
 def _request_error(change: CreateTopic, result: ChangeResult) -> RequestError:
     """Convert a failed CreateTopics result into a RequestError."""
     return refusal_error(result, f"{change.name} was not created", _error_message(change, result))
@@ -241,7 +249,7 @@ def _error_message(change: CreateTopic, result: ChangeResult) -> str | None:
                 "created."
             )
         case c if c == ErrorCode.TOPIC_ALREADY_EXISTS and "marked for deletion" in (result.message or ""):
-            return f"{name} is still being deleted. Wait for the deletion to finish before reusing the name."
+            return f"{name} {_BEING_DELETED}. Wait for the deletion to finish before reusing the name."
         case c if c == ErrorCode.TOPIC_ALREADY_EXISTS:
             return f"Topic {name} already exists. Nothing was created."
         case c if c == ErrorCode.INVALID_TOPIC_EXCEPTION:

@@ -113,6 +113,8 @@ class ConnectionConfig:
     """The user's thresholds for what does not count as a problem on this cluster."""
     metrics_urls: Mapping[int, str] = field(default_factory=dict, hash=False, repr=False)
     """The metrics URL of each broker by ID: Prometheus text (`http…/metrics`) or Jolokia (`http…/jolokia`)."""
+    is_dry_run: bool = False
+    """Whether changes are only planned. The executor then refuses to apply them."""
 
     def security_for_brokers(self) -> Security:
         """Return the security settings for connections to brokers. Raises ConfigError."""

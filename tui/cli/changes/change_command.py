@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Iterable, Iterator, Mapping, Sequence
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 import click
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.exits import run_command
-from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 
 if TYPE_CHECKING:
@@ -37,6 +37,9 @@ class ChangeCommand(StrictCommand):
 
     The operation is loaded only when the options are needed, so that listing commands imports no operations.
     """
+
+    makes_changes: ClassVar[bool] = True
+    """False for a command that only borrows the fields of an operation."""
 
     def __init__(
         self,
@@ -65,6 +68,8 @@ class ChangeCommand(StrictCommand):
 
             operation = OPERATIONS_BY_NAME[self._operation]
             self.callback = connection_options(lambda target, **given: self.run(operation, target, given))
+            if self.makes_changes:
+                dry_run_option(self.callback)
             own = [
                 parameter
                 for field in _cli_fields(operation)
@@ -92,7 +97,16 @@ class ChangeCommand(StrictCommand):
         confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(_VALIDATE_ONLY, False)
         change = operation.build_change(parse_field_values(operation, given))
         operation_for(change).check(change)
-        run_command(lambda: change_cluster(target, change, confirmed=confirmed, is_tried=validate_only))
+        run_command(
+            lambda: self.finish(
+                change_cluster(target, change, confirmed=confirmed, is_tried=validate_only), given
+            )
+        )
+
+    async def finish(self, applying: Awaitable[int], given: Mapping[str, Any]) -> int:
+        """Await the change and return the exit code. A subclass may accept errors that the options in `given` allow."""
+        del given
+        return await applying
 
     def _generate_parameters(self, field: Field) -> Iterable[click.Parameter]:
         """Return the custom click parameters for the field, or else the generated ones."""

@@ -52,9 +52,12 @@ async def execute_change(
 ) -> int:
     """Plan a change unless it is already a plan, confirm it if required, apply it and return the exit code.
 
-    With `tells_moves`, reassignment progress is printed. `tells` receives the success message.
+    With `tells_moves`, reassignment progress is printed. `tells` receives the success message, or the plan
+    in a dry run.
     """
     plan = change if isinstance(change, ChangePlan) else await operator.plan(change)
+    if operator.is_dry_run:
+        return report_dry_run([plan], tells)
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     confirmation = await obtain_confirmation(plan, confirmed)
@@ -67,12 +70,27 @@ async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> i
     plan = await operator.plan(change)
     for fact in plan.facts:
         print_message(fact)
+    _print_objections(plan)
+    print_error(f"note: nothing was changed; {then}")
+    return ExitCode.DONE
+
+
+def report_dry_run(plans: Sequence[ChangePlan], tells: Callable[[str], None] = print_change_result) -> int:
+    """Report the plans of `--dry-run` through `tells`, and return the exit code."""
+    for plan in plans:
+        for line in (f"Would send {plan.request}", *plan.facts):
+            tells(safe(line))
+        _print_objections(plan)
+    print_error("note: nothing was changed, because this is a dry run.")
+    return ExitCode.DONE
+
+
+def _print_objections(plan: ChangePlan) -> None:
+    """Print the warnings of a plan that is not applied, and the safeguards that would block it."""
     for warning in plan.warnings:
         print_error(f"note: {safe(warning)}")
     for refusal in plan.refusals:
         print_error(f"note: this change would be blocked: {safe(refusal.sentence)}")
-    print_error(f"note: nothing was changed; {then}")
-    return ExitCode.DONE
 
 
 async def validate_change(operator: ChangeExecutor, change: Change) -> int:

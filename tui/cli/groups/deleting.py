@@ -30,6 +30,7 @@ async def delete_groups(target: ConnectionConfig, names: Sequence[str], confirme
     operation = DeleteGroupsOperation()
     change = operation.build_change({"groups": names})
     operation.check(change)
-    check_confirmed_names(change.names, confirmed, "groups")
+    if not target.is_dry_run:
+        check_confirmed_names(change.names, confirmed, "groups")
     phrase = operation.confirmation(change).expected if set(confirmed) == set(names) else None
     return await change_cluster(target, change, confirmed=phrase)

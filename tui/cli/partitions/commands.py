@@ -9,7 +9,7 @@ from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
-from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 
 
@@ -62,6 +62,7 @@ class _ReassignmentsCommand(StrictCommand):
 @click.option("--clear-throttle", is_flag=True, help="Remove a throttle left over from a reassignment.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @csv_option
+@dry_run_option
 @connection_options
 def show_reassignments(
     target: ConnectionConfig, *, clear_throttle: bool, as_json: bool, as_csv: bool

@@ -29,7 +29,7 @@ from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, LineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.schemas.subjects import call_registry
 from ktui.frozen import frozen
-from ktui.tui.cli.changes.run_change import report_lost
+from ktui.tui.cli.changes.run_change import report_dry_run, report_lost
 from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error
 from ktui.tui.cli.printing import print_change_result
 from ktui.tui.cli.records.registry_options import RegistryOptions
@@ -124,6 +124,8 @@ async def produce_lines(
         records = InputRecords(lines, tally=tally)
         change = Produce(topic, records, tally, largest_record=largest_record)
         plan = await cluster.operator.plan(change)
+        if target.is_dry_run:
+            return report_dry_run([plan], print_error if as_json else print_change_result)
         for warning in plan.warnings:
             print_error(f"note: {safe(warning)}")
         try:

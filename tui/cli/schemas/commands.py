@@ -138,6 +138,8 @@ class _SchemaChangeCommand(ChangeCommand):
 class _CheckCommand(_SchemaChangeCommand):
     """The `schema check` command, which takes the arguments of `register` but changes nothing."""
 
+    makes_changes = False
+
     def is_strict(self, ctx: click.Context) -> bool:
         """Return False to allow repeated options, since a compatibility check is read-only."""
         del ctx

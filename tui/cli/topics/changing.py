@@ -5,34 +5,49 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.topic_checks import TopicMissingError
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.change_command import CONFIRMED
-from ktui.tui.cli.changes.run_change import check_confirmed_names, prompt_line, report_lost, report_outcome
-from ktui.tui.cli.exits import print_error, run_command
+from ktui.tui.cli.changes.run_change import (
+    check_confirmed_names,
+    prompt_line,
+    report_dry_run,
+    report_lost,
+    report_outcome,
+)
+from ktui.tui.cli.exits import ExitCode, print_error, run_command
 from ktui.tui.text.formats import counted, number, size_with_unit
 from ktui.tui.text.sanitise import safe
 
 
 def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui topic delete` with the parsed command-line options in `given`."""
-    run_command(lambda: delete_topics(target, given["topics"], given[CONFIRMED]))
+    run_command(
+        lambda: delete_topics(target, given["topics"], given[CONFIRMED], if_exists=given["if_exists"])
+    )
 
 
-async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirmed: Sequence[str]) -> int:
+async def delete_topics(
+    target: ConnectionConfig, names: Sequence[str], confirmed: Sequence[str], *, if_exists: bool = False
+) -> int:
     """Plan and confirm the deletion of every topic, then delete them in turn and return the exit code.
 
-    Stops at the first deletion that is refused.
+    Stops at the first deletion that is refused. With `if_exists`, missing topics are skipped.
     """
     unique_names = list(dict.fromkeys(names))
-    check_confirmed_names(unique_names, confirmed, "topics")
+    if not target.is_dry_run:
+        check_confirmed_names(unique_names, confirmed, "topics")
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.wait_until_reachable()
         operator = cluster.operator
-        plans = [await operator.plan(DeleteTopic(name)) for name in unique_names]
+        plans = await _plan_deletions(operator, unique_names, if_exists=if_exists)
+        if target.is_dry_run:
+            return report_dry_run(plans)
         typed = {plan.name: await _get_confirmation(plan, confirmed) for plan in plans}
         codes = []
         remaining = list(_plans_to_apply(plans, typed))
@@ -44,7 +59,22 @@ async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirme
         finally:
             if remaining:
                 print_error(f"not deleted: {safe(', '.join(plan.name for plan in remaining))}")
-    return max(codes)
+    return max(codes, default=ExitCode.DONE)
+
+
+async def _plan_deletions(
+    executor: ChangeExecutor, names: Sequence[str], *, if_exists: bool
+) -> list[ChangePlan]:
+    """Plan the deletion of each topic. Raises TopicMissingError for a missing topic, unless `if_exists` is set."""
+    plans = []
+    for name in names:
+        try:
+            plans.append(await executor.plan(DeleteTopic(name)))
+        except TopicMissingError as error:
+            if not if_exists:
+                raise
+            print_error(str(error))
+    return plans
 
 
 async def _get_confirmation(plan: ChangePlan, confirmed: Sequence[str]) -> str | None:

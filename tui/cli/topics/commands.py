@@ -2,17 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Mapping
 from typing import Any
 
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NothingToDoError, RequestError
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
+
+_if_exists_option = click.option(
+    "--if-exists", is_flag=True, help="Skip a topic that does not exist instead of failing."
+)
 
 
 @click.group(cls=CommandGroup)
@@ -68,14 +74,17 @@ def list_topics(target: ConnectionConfig, **given: Any) -> None:
 
 @topic.command("describe")
 @click.argument("topics", metavar="TOPIC...", nargs=-1, required=True)
+@_if_exists_option
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
-def describe_topics(target: ConnectionConfig, topics: tuple[str, ...], *, as_json: bool) -> None:
+def describe_topics(
+    target: ConnectionConfig, topics: tuple[str, ...], *, if_exists: bool, as_json: bool
+) -> None:
     """Show a topic's partitions, replicas, ISR, offsets and configs."""
     from ktui.tui.cli.topics.reading import describe_topics
 
     require_address(target)
-    run_command(lambda: describe_topics(target, topics, as_json=as_json))
+    run_command(lambda: describe_topics(target, topics, as_json=as_json, if_exists=if_exists))
 
 
 @topic.command("producers")
@@ -94,13 +103,36 @@ def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, as_csv
     run_command(lambda: list_producers(target, name, as_json=as_json, as_csv=as_csv))
 
 
-create_topic = ChangeCommand(
+class _ConditionalCommand(ChangeCommand):
+    """A topic change that has `--if-exists` or `--if-not-exists`, and succeeds if that condition is not met."""
+
+    async def finish(self, applying: Awaitable[int], given: Mapping[str, Any]) -> int:
+        from ktui.adapters.changes.operations.create_topic import is_existing_topic_error
+        from ktui.adapters.changes.topic_checks import TopicMissingError
+
+        try:
+            return await applying
+        except RequestError as error:
+            is_missing, exists = isinstance(error, TopicMissingError), is_existing_topic_error(error)
+            if (is_missing and given.get("if_exists")) or (exists and given.get("if_not_exists")):
+                raise NothingToDoError(str(error)) from error
+            raise
+
+
+create_topic = _ConditionalCommand(
     "create",
     "create-topic",
     """Create a topic.
 
     Waits until every partition has a leader.
     """,
+    besides=(
+        click.Option(
+            ["--if-not-exists"],
+            is_flag=True,
+            help="Succeed if the topic already exists, even with different partitions or configs.",
+        ),
+    ),
 )
 topic.add_command(create_topic)
 delete_topics = ChangeCommand(
@@ -121,14 +153,14 @@ delete_topics = ChangeCommand(
         ),
     ),
 )
-topic.add_command(delete_topics)
-alter_topic = ChangeCommand(
+topic.add_command(_if_exists_option(delete_topics))
+alter_topic = _ConditionalCommand(
     "alter",
     "add-partitions",
     "Increase a topic's partition count.\n\n    Adding partitions cannot be undone, and changes which "
     "partition each key is written to.\n    ",
 )
-topic.add_command(alter_topic)
+topic.add_command(_if_exists_option(alter_topic))
 delete_records = ChangeCommand(
     "delete-records",
     "delete-records",

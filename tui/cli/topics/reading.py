@@ -128,7 +128,9 @@ def _print_partitions(snapshot: ClusterSnapshot, options: TopicListOptions) -> N
         print_json(document)
 
 
-async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_json: bool) -> int:
+async def describe_topics(
+    target: ConnectionConfig, names: Sequence[str], *, as_json: bool, if_exists: bool = False
+) -> int:
     """Print the details of the named topics, report any that do not exist, and return the exit code."""
     async with open_cluster(target, with_log_dirs=True, with_settings=True, with_timeline=False) as cluster:
         snapshot = require_topics(await cluster.snapshot())
@@ -152,7 +154,7 @@ async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_
 
         for message in missing_messages("Topic", missing, [topic.name for topic in snapshot.topics]):
             print_error(message)
-    return ExitCode.REFUSED if missing else ExitCode.DONE
+    return ExitCode.REFUSED if missing and not if_exists else ExitCode.DONE
 
 
 async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None:

@@ -1,0 +1,168 @@
+"""`--dry-run` changes nothing on any command, and `--if-exists` and `--if-not-exists` skip what is not needed."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from collections.abc import AsyncIterator, Callable, Coroutine
+from contextlib import asynccontextmanager
+from importlib import import_module
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import AsyncMock
+
+import click
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, GuardError
+from ktui.tui.cli import options
+from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.changes.run_change import execute_change
+from ktui.tui.cli.context_keys import TARGET
+from ktui.tui.cli.exits import exit_code_for
+from ktui.tui.cli.root import command_line
+from tests.adapters.changes.examples import EXAMPLES
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_groups import with_groups
+from tests.tui.cli.command_tree import COMMANDS, flags_of
+
+DOCUMENTED = {
+    command.partition(" --")[0]
+    for operation in OPERATIONS
+    for use in operation.uses
+    for command in use.commands
+}
+CHANGING = sorted(
+    DOCUMENTED
+    | {
+        path
+        for path, command in COMMANDS.items()
+        if isinstance(command, ChangeCommand) and command.makes_changes
+    }
+)
+"""Every command that changes something. Each operation must document its commands, so none can be missed."""
+
+
+def executor_for(admin: FakeAdmin, target: ConnectionConfig, directory: Path) -> ChangeExecutor:
+    paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
+    return ChangeExecutor(admin, target, paths=paths, patience=WaitPolicy(0.02, 0.005))
+
+
+class StoppedError(Exception):
+    """Ends a command once its target is known."""
+
+
+def minimal_args(path: str) -> list[str]:
+    """Return the command with a placeholder for each required parameter."""
+    command, args = COMMANDS[path], path.split()
+    for param in command.get_params(click.Context(command)):
+        if param.required:
+            args += ["1"] if isinstance(param, click.Argument) else [param.opts[0], "1"]
+    return [*args, "-b", "127.0.0.1:1"]
+
+
+@pytest.mark.parametrize("path", CHANGING)
+def test_every_changing_command_passes_a_dry_run_to_its_target(
+    path: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    assert "--dry-run" in flags_of(path), "add dry_run_option to the command"
+    targets: list[ConnectionConfig] = []
+
+    def log_in() -> None:  # The last step before the command receives its target.
+        targets.append(click.get_current_context().meta[TARGET])
+        raise StoppedError
+
+    tunnel: Any = SimpleNamespace(log_in=log_in)
+    monkeypatch.setattr(options, "prepare_target", lambda _: ConnectionConfig(via=tunnel))
+    for extra in ([], ["--dry-run"]):
+        with pytest.raises(StoppedError):
+            command_line().main([*minimal_args(path), *extra], standalone_mode=False)
+    assert [target.is_dry_run for target in targets] == [False, True]
+    if "--execute" in flags_of(path):
+        with pytest.raises(click.UsageError, match="--dry-run and --execute cannot be used together"):
+            command_line().main([*minimal_args(path), "--execute", "--dry-run"], standalone_mode=False)
+
+
+@pytest.mark.parametrize("name", OPERATIONS_BY_NAME)
+async def test_no_operation_is_applied_in_a_dry_run(
+    name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    admin = FakeAdmin()
+    EXAMPLES[name].prepare(admin)
+    executor = executor_for(admin, ConnectionConfig(is_dry_run=True), tmp_path)
+    plan = await executor.plan(EXAMPLES[name].change)
+    assert await execute_change(executor, plan, confirmed=plan.confirmation.expected) == 0
+    assert capsys.readouterr().out.startswith(f"Would send {plan.request}\n")
+    with pytest.raises(GuardError) as refused:
+        await executor.apply(plan, typed=plan.confirmation.expected)
+    assert refused.value.guard is GuardName.DRY_RUN
+    assert (admin.sent, admin.link.changes, (tmp_path / "audit.jsonl").exists()) == ([], [], False)
+
+
+@pytest.fixture
+def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
+    """Run commands in this process, against a cluster with the topics `orders` and `others` and two groups."""
+    admin = FakeAdmin()
+    with_groups(admin).offsets["audit"] = {}
+
+    @asynccontextmanager
+    async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
+        executor = executor_for(admin, target, tmp_path)
+        yield SimpleNamespace(operator=executor, wait_until_reachable=AsyncMock(), snapshot=AsyncMock())
+
+    def run_command(work: Callable[[], Coroutine[Any, Any, int]]) -> None:
+        try:
+            sys.exit(asyncio.run(work()))
+        except AdapterError as error:
+            sys.exit(exit_code_for(error))
+
+    for name in ("changes.run_change", "topics.changing", "records.produce_runner"):
+        monkeypatch.setattr(import_module(f"ktui.tui.cli.{name}"), "open_cluster", open_cluster)
+    for name in ("changes.change_command", "topics.changing", "groups.deleting", "records.produce"):
+        monkeypatch.setattr(import_module(f"ktui.tui.cli.{name}"), "run_command", run_command)
+    return admin
+
+
+def run(line: str) -> object:
+    with pytest.raises(SystemExit) as exited:
+        command_line().main([*line.split(), "-b", "127.0.0.1:1"], standalone_mode=False)
+    return exited.value.code
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["topic delete orders others", "group delete billing audit", "group delete billing", "produce orders"],
+)
+def test_a_dry_run_needs_no_confirmation_or_input(
+    admin: FakeAdmin, line: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert run(f"{line} --dry-run --read-only") == 0
+    output = capsys.readouterr()
+    assert output.out.startswith("Would send ")
+    assert "would be blocked: Changes are disabled in read-only mode" in output.err
+    assert (admin.sent, admin.link.changes) == ([], [])
+
+
+@pytest.mark.parametrize(
+    ("line", "flag"),
+    [
+        ("topic create orders", "--if-not-exists"),
+        ("topic alter missing --partitions 3", "--if-exists"),
+        ("topic delete missing --confirm missing", "--if-exists"),
+    ],
+)
+def test_an_unmet_condition_is_a_success(admin: FakeAdmin, line: str, flag: str) -> None:
+    assert (run(line), run(f"{line} {flag}")) == (1, 0)
+    assert (admin.sent, admin.link.changes) == ([], [])
+
+
+def test_a_condition_hides_no_other_error_and_skips_no_other_topic(admin: FakeAdmin) -> None:
+    assert run("topic alter orders --partitions 1 --if-exists") == 1
+    assert run("topic delete missing orders --confirm missing --confirm orders --if-exists") == 0
+    assert asyncio.run(admin.topic("orders")) is None

@@ -1,0 +1,230 @@
+"""Translates the flags of Kafka's own tools into ktui's arguments, or names the equivalent in an error.
+
+A flag is translated only if the command has no option of that name, and never into an option that lifts a
+safeguard. This module is imported only when a command sees a flag that is not its own.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+import click
+
+from ktui.tui.cli.help_pages import command_path
+from ktui.tui.cli.kafka_hints import equivalent_hint
+
+
+class _Token(NamedTuple):
+    """An option with its value, or a positional argument if `flag` is empty."""
+
+    flag: str
+    value: str | None = None
+
+
+class _Rule(NamedTuple):
+    """The translation of one flag. `translate` raises ValueError if the value has no equivalent."""
+
+    translate: Callable[[str], Sequence[_Token]]
+    takes_value: bool = True
+
+
+_TOPIC_NAME: Final = re.compile(r"[a-zA-Z0-9._-]+")
+_CONFIG_PAIR: Final = re.compile(r"([^,=\[\]]+)=(?:\[([^\[\]]*)\]|([^,\[\]]*))(?:,|\Z)")
+
+
+def _literal_topic(name: str) -> list[_Token]:
+    """Translate a topic name. Patterns are refused, because Kafka's tools and ktui would match different topics."""
+    if not _TOPIC_NAME.fullmatch(name):
+        raise ValueError(
+            f"{name!r} is not a topic name. This option takes one literal name, not a regular expression or a list"
+        )
+    return [_Token("", name)]
+
+
+def _start_offset(offset: str) -> list[_Token]:
+    """Translate the console consumer's `--offset`."""
+    if offset.lower() in ("earliest", "latest"):
+        return [_Token("--from", offset)]
+    if not offset.isdecimal():
+        raise ValueError("expected an offset, earliest or latest")
+    return [_Token("--from", f"+{offset}")]
+
+
+def _config_pairs(text: str) -> list[_Token]:
+    """Translate `k1=v1,k2=[v2,v3]` into one argument per config. The error omits the text, which may hold secrets."""
+    tokens, position = [], 0
+    while position < len(text) or not tokens:
+        pair = _CONFIG_PAIR.match(text, position)
+        if pair is None:
+            raise ValueError("expected KEY=VALUE,KEY=[VALUE,VALUE]")
+        tokens.append(_Token("", f"{pair[1].strip()}={(pair[2] or pair[3] or '').strip()}"))
+        position = pair.end()
+    return tokens
+
+
+def _election_type(kind: str) -> list[_Token]:
+    """Accept the election type that the command performs by default."""
+    if kind.lower() != "preferred":
+        raise ValueError("only 'preferred' is accepted")
+    return []
+
+
+def _renamed(flag: str) -> _Rule:
+    """Return the rule for an option that ktui has under another name."""
+    return _Rule(lambda value: [_Token(flag, value)])
+
+
+_ARGUMENT: Final = _renamed("")
+_IMPLIED: Final = _Rule(lambda _: [], takes_value=False)
+_SHARED_ALIASES: Final = {
+    "--broker-list": "--bootstrap-server",
+    "--consumer.config": "--command-config",
+    "--producer.config": "--command-config",
+    "--admin.config": "--command-config",
+    "--zk-tls-config-file": "--zk-config",
+}
+_RULES: Final[Mapping[str, Mapping[str, _Rule]]] = {
+    "tail": {
+        "--from-beginning": _Rule(lambda _: [_Token("--from", "earliest")], takes_value=False),
+        "--offset": _Rule(_start_offset),
+        "--max-messages": _renamed("--max"),
+    },
+    "group describe": dict.fromkeys(("--members", "--offsets", "--state", "--verbose"), _IMPLIED),
+    "group reset": {
+        "--reset-offsets": _IMPLIED,
+        "--all-topics": _IMPLIED,
+        "--to-datetime": _renamed("--to-time"),
+    },
+    "config get": {"--describe": _IMPLIED},
+    "config set": {"--alter": _IMPLIED, "--add-config": _Rule(_config_pairs)},
+    "config delete": {
+        "--alter": _IMPLIED,
+        "--delete-config": _Rule(lambda keys: [_Token("", key.strip()) for key in keys.split(",")]),
+    },
+    "partition elect": {"--election-type": _Rule(_election_type)},
+    "broker unregister": {"--id": _ARGUMENT},
+    "acl create": {"--add": _IMPLIED},
+    "acl delete": {"--remove": _IMPLIED},
+}
+"""The flags that are specific to a command."""
+_ACTIONS: Final = frozenset({"list", "describe", "create", "alter", "delete", "delete-offsets"})
+"""The subcommands that Kafka's tools select with a flag of the same name."""
+_ENTITY_OPTIONS: Final = {
+    "topics": "--topic", "brokers": "--broker", "users": "--user", "clients": "--client", "ips": "--ip",
+}  # fmt: skip
+_ENTITY_RULES: Final = {
+    "--entity-type": _renamed("--entity-type"),
+    "--entity-name": _renamed("--entity-name"),
+    "--entity-default": _Rule(lambda _: [_Token("--entity-name")], takes_value=False),
+}
+"""The rules that collect the entity flags of kafka-configs, which `_resolve_entities` then combines."""
+
+
+def translate_kafka_flags(context: click.Context, args: Sequence[str]) -> list[str]:
+    """Return the arguments with the flags of Kafka's tools replaced. Other unknown flags are left to click.
+
+    Raises UsageError for a flag or value that is not accepted but has a known equivalent.
+    """
+    options = {
+        flag: option
+        for option in context.command.get_params(context)
+        if isinstance(option, click.Option)
+        for flag in (*option.opts, *option.secondary_opts)
+    }
+    rules, remaining, tokens = _rules_for(context, options), list(reversed(args)), list[_Token]()
+    while remaining and remaining[-1] != "--":
+        word = remaining.pop()
+        flag = word.partition("=")[0]
+        if word == "-" or not word.startswith("-"):
+            if not context.allow_interspersed_args:  # The rest belongs to a subcommand.
+                return [*_format_tokens(tokens), word, *reversed(remaining)]
+            tokens.append(_Token("", word))
+        elif flag in options or not flag.startswith("--"):
+            has_next = _needs_next_word(word, options)
+            if has_next and not remaining:
+                raise click.UsageError(f"Option '{word}' requires an argument.", context)
+            tokens.append(_Token(word, remaining.pop() if has_next else None))
+        elif hint := equivalent_hint(context, flag, args):
+            raise click.UsageError(f"No such option '{flag}'. {hint}", context)
+        elif flag in rules:
+            tokens += _apply_rule(context, rules[flag], word, remaining, options)
+        else:
+            tokens.append(_Token(word))
+    tokens += (_Token("", word) for word in reversed(remaining[:-1]))
+    return _format_tokens(list(_resolve_entities(context, tokens, options)))
+
+
+def _rules_for(context: click.Context, options: Mapping[str, click.Option]) -> dict[str, _Rule]:
+    """Return the rules for the context's command, by flag."""
+    path, command = command_path(context), context.command
+    rules = {alias: _renamed(flag) for alias, flag in _SHARED_ALIASES.items() if flag in options}
+    first = next((param for param in command.get_params(context) if isinstance(param, click.Argument)), None)
+    placeholder = "" if first is None else (first.metavar or "").lstrip("[")
+    if placeholder.startswith("TOPIC"):
+        rules["--topic"] = _Rule(_literal_topic)
+    if placeholder.startswith("GROUP"):
+        rules["--group"] = _ARGUMENT
+    if command.name in _ACTIONS:
+        rules[f"--{command.name}"] = _IMPLIED
+    if "--broker-defaults" in options or "--user-defaults" in options:
+        rules |= _ENTITY_RULES
+    return rules | dict(_RULES.get(path, {}))
+
+
+def _needs_next_word(word: str, options: Mapping[str, click.Option]) -> bool:
+    """Return whether the next word is the value of this option, as after `--key`, `-b` or `-fb`."""
+    flags = [word] if word.startswith("--") else [f"-{letter}" for letter in word[1:]]
+    takes_value = [flag in options and not options[flag].is_flag for flag in flags]
+    return takes_value[-1] and not any(takes_value[:-1])
+
+
+def _apply_rule(
+    context: click.Context, rule: _Rule, word: str, remaining: list[str], options: Container[str]
+) -> Sequence[_Token]:
+    """Translate one flag, popping its value from `remaining` if necessary. Raises UsageError for a bad value."""
+    flag, has_value, value = word.partition("=")
+    if has_value and not rule.takes_value:
+        raise click.UsageError(f"Option '{flag}' does not take a value.", context)
+    if rule.takes_value and not has_value:
+        # With `--topic $UNSET --dry-run`, taking the next option as the name would also drop that option.
+        if not remaining or remaining[-1].startswith("--") or remaining[-1] in options:
+            raise click.UsageError(f"Option '{flag}' requires an argument.", context)
+        value = remaining.pop()
+    try:
+        return rule.translate(value)
+    except ValueError as error:
+        raise click.UsageError(f"{flag}: {error}.", context) from None
+
+
+def _resolve_entities(
+    context: click.Context, tokens: Sequence[_Token], options: Mapping[str, click.Option]
+) -> Iterator[_Token]:
+    """Yield the tokens with each entity type and name joined into one option. As in Kafka, they pair up in order."""
+    if "--entity-type" not in _rules_for(context, options):
+        yield from tokens
+        return
+    kinds = [token.value or "" for token in tokens if token.flag == "--entity-type"]
+    names = [token.value for token in tokens if token.flag == "--entity-name"]
+    if len(kinds) != len(names):
+        raise click.UsageError("Each --entity-type needs one --entity-name or --entity-default.", context)
+    yield from (token for token in tokens if token.flag not in _ENTITY_RULES)
+    for kind, name in zip(kinds, names, strict=True):
+        flag = _ENTITY_OPTIONS.get(kind, "")
+        if flag not in options:
+            raise click.UsageError(
+                f"--entity-type {kind} does not apply to this command. Use 'ktui config' for topics and brokers, "
+                "'ktui quota' for the quotas of users, clients and ips, and 'ktui user' for SCRAM credentials.",
+                context,
+            )
+        if name is None and f"{flag}-defaults" not in options:
+            raise click.UsageError(f"--entity-default does not apply to {kind}.", context)
+        yield _Token(f"{flag}-defaults") if name is None else _Token(flag, name)
+
+
+def _format_tokens(tokens: Sequence[_Token]) -> list[str]:
+    """Return the options, then `--` and the positional arguments, which may start with a dash."""
+    options = [word for token in tokens if token.flag for word in token if word is not None]
+    arguments = [token.value or "" for token in tokens if not token.flag]
+    return [*options, "--", *arguments] if arguments else options
