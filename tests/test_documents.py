@@ -20,6 +20,7 @@ from tests.tools import manual
 ROOT: Final = Path(__file__).resolve().parents[1]
 DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])
 TASKS: Final = sorted((ROOT / "docs/guide").glob("*.md"))
+HOW_TO: Final = ROOT / "docs/how-to.md"
 CODE: Final = sorted(
     path for folder in ("adapters", "tui", "widgets") for path in (ROOT / folder).rglob("*.py")
 )
@@ -66,8 +67,15 @@ def test_the_guide_lists_each_of_its_pages() -> None:
     assert sorted(listed) == [path.name for path in TASKS]
 
 
+def test_every_how_to_entry_is_one_line_that_ends_in_a_link() -> None:
+    body = HOW_TO.read_text().partition("\n## ")[2].splitlines()[1:]
+    entries = [line for line in body if line and not line.startswith("## ")]
+    assert len(entries) > 100
+    assert [line for line in entries if not re.fullmatch(r"- .+\. \[.+\]\(.+\)", line)] == []
+
+
 def test_the_console_has_the_words_and_keys_that_the_guide_names() -> None:
-    text = "\n".join(path.read_text() for path in (ROOT / "docs/guide.md", *TASKS))
+    text = "\n".join(path.read_text() for path in (ROOT / "docs/guide.md", HOW_TO, *TASKS))
     words = set(re.findall(r"`:([a-z][a-z-]*)", text))
     keys = set(re.findall(r"`([A-Za-z0-9])`", text))
     assert words
@@ -77,7 +85,7 @@ def test_the_console_has_the_words_and_keys_that_the_guide_names() -> None:
 
 
 def test_the_shell_has_the_commands_and_options_that_the_guide_shows() -> None:
-    text = "\n".join(path.read_text() for path in (ROOT / "docs/guide.md", *TASKS))
+    text = "\n".join(path.read_text() for path in (ROOT / "docs/guide.md", HOW_TO, *TASKS))
     lines = re.findall(r"(?:`|    |\$ |\| |do )ktui ([a-z][^`|#\n]*)", text)
     assert len(lines) > 50
     assert [line for line in lines if not is_a_command(line.split())] == []
