@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Collection, Iterable
 from difflib import get_close_matches
 from enum import IntEnum
 from functools import cache
+from math import fsum, log
 from typing import Final, NamedTuple
 
 from ktui.tui.actions.commands import COMMANDS, Command
@@ -14,11 +16,15 @@ from ktui.tui.actions.commands import COMMANDS, Command
 _Phrase = tuple[str, ...]
 
 _FILLERS: Final = frozenset(
-    "a all an are by can do for how i is list me my of on or show the this to view".split()  # noqa: SIM905
+    "a all an and are as at be between by can check display do does for from get has how i in into is it list me my "  # noqa: SIM905
+    "of on one or per see show specific that the this to view what when where which with".split()
 )
 _SYNONYM_GROUPS: Final = (
-    "delete remove drop rm", "create add new make", "edit alter change modify update", "record message msg",
-    "config configuration setting",
+    "delete remove drop rm deletion", "create add new make", "edit alter change modify update", "record message msg",
+    "config configuration setting", "directory dir", "search find lookup", "produce publish producing",
+    "consume read consuming",
+    "increase raise", "decrease reduce lower", "failed failure failing", "throttle throttling throttled",
+    "rebalance rebalancing balance",
 )  # fmt: skip
 _CANONICAL_WORDS: Final = {word: words.split()[0] for words in _SYNONYM_GROUPS for word in words.split()}
 _MIN_TYPO_LENGTH: Final = 4
@@ -29,8 +35,8 @@ class Match(IntEnum):
     """The quality of a command's match with a query, from worst to best."""
 
     NONE = 0
-    TYPO = 1
-    SOME_WORDS = 2
+    SOME_WORDS = 1
+    TYPO = 2
     DESCRIPTION = 3
     WORD_STARTS = 4
     WORDS = 5
@@ -69,7 +75,7 @@ def search(query: str, preferred: Collection[str] = ()) -> list[CommandMatch]:
         key=lambda result: (
             "-".join(_tokenize(query)) not in result.command.words,
             -result.match,
-            -sum(term in _build_index(result.command).all_words for term in terms),
+            -_relevance(result.command, terms),
             not _build_index(result.command).words.issuperset(_tokenize(query)),
             result.command.name not in preferred,
             result.command.changes_cluster,
@@ -94,8 +100,7 @@ def find_by_synonym(text: str) -> Command | None:
 def _match_quality(command: Command, terms: _Phrase) -> Match:
     """Rate how well a command matches the normalized search terms."""
     index = _build_index(command)
-    starts = (word for name in index.names for word in name)
-    if command.skips_plan and not _are_all_prefixes(terms, frozenset(starts)):
+    if command.skips_plan and not _names_command(terms, command):
         return Match.NONE  # Enter would apply it at once, so only its own name finds it.
     if command.lifts_safeguard and terms not in index.names:
         return Match.NONE
@@ -105,11 +110,42 @@ def _match_quality(command: Command, terms: _Phrase) -> Match:
         (Match.WORDS, index.words.issuperset(terms)),
         (Match.WORD_STARTS, _are_all_prefixes(terms, index.words)),
         (Match.DESCRIPTION, _are_all_prefixes(terms, index.all_words)),
-        (Match.SOME_WORDS, 2 * sum(term in index.words for term in terms) >= len(terms)),
     )
     if best := next((match for match, holds in checks if holds), Match.NONE):
         return best
-    return Match.TYPO if all(_is_close_match(term, index.words) for term in terms) else Match.NONE
+    if all(_is_close_match(term, index.words) for term in terms):
+        return Match.TYPO
+    return Match.NONE if index.words.isdisjoint(terms) else Match.SOME_WORDS
+
+
+def _names_command(terms: _Phrase, command: Command) -> bool:
+    """Return whether the terms abbreviate a command's name, or spell out its title with words from its description."""
+    index = _build_index(command)
+    if set(_normalize(command.title)) <= set(terms) <= index.all_words:
+        return True
+    return _are_all_prefixes(terms, {word for name in index.names for word in name})
+
+
+def _relevance(command: Command, terms: _Phrase) -> float:
+    """Score the terms that a command matches.
+
+    A rare term counts for more than a common term such as "topic". The longest name or keyword that the query
+    contains in full counts twice.
+    """
+    index = _build_index(command)
+    phrases = (phrase for phrase in index.names | index.keywords if set(phrase).issubset(terms))
+    return _weight(index.all_words.intersection(terms)) + max(map(_weight, phrases), default=0)
+
+
+def _weight(words: Iterable[str]) -> float:
+    """Return the total inverse document frequency of indexed words."""
+    return fsum(log(len(COMMANDS) / _command_counts()[word]) for word in words)
+
+
+@cache
+def _command_counts() -> Counter[str]:
+    """Count the commands that each word finds."""
+    return Counter(word for command in COMMANDS for word in _build_index(command).all_words)
 
 
 def _are_all_prefixes(terms: _Phrase, words: Collection[str]) -> bool:
@@ -156,5 +192,9 @@ def _normalize(text: str) -> _Phrase:
     """Split text into words, drop filler words and plural endings, and replace synonyms with a canonical word."""
     words = _tokenize(text)
     significant = [word for word in words if word not in _FILLERS] or words
-    singular = (re.sub(r"(?<=..[^s])s$", "", word) for word in significant)
-    return tuple(_CANONICAL_WORDS.get(word, word) for word in singular)
+    return tuple(_CANONICAL_WORDS.get(word, word) for word in map(_singular, significant))
+
+
+def _singular(word: str) -> str:
+    """Remove a regular plural ending."""
+    return re.sub(r"(?<=..[^s])s$", "", re.sub(r"(?<=..)ies$", "y", word))

@@ -51,7 +51,8 @@ RESOURCE_TYPE: Final = ResourceType(
         Screen("acls", "acls.view.AclsView", "", "list ACLs", ("rules",),
                title="ACLs", words=("acl",), argument=TOPICS_FILTER, in_replay=False,
                keywords="permissions, access control, access rules, authorization, authorizer, principals, security, "
-               "rights, rbac, privileges, who has access"),
+               "rights, rbac, privileges, who has access, check permissions, access denied, not authorized, "
+               "authorization failed"),
     ),
     (
         Command("add-rule", "a", "add", "add an ACL, a SCRAM user or a quota", HelpGroup.CHANGING, words=("add",),
@@ -60,7 +61,8 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("make-rule", "", "create ACLs", "create ACLs for a principal", HelpGroup.CHANGING,
                 words=("create-acl", "grant"), operation="create-acls", opens="views.acls.changes.prompt_create_acls",
                 stands_for="add-rule", is_local=True, where=CommandLocation("acls"),
-                keywords="add acl, new acl, grant access, grant permission, allow, deny, authorize"),
+                keywords="add acl, new acl, grant access, grant permission, allow, deny, authorize, grant read access, "
+                "grant write access, prefixed acl, wildcard acl, block user"),
         Command("delete-rule", "", "delete ACL", "delete the selected ACL", HelpGroup.CHANGING,
                 words=("delete-acl", "revoke"), operation="delete-acls", opens="views.acls.changes.prompt_delete_acl",
                 stands_for="delete", is_local=True, where=CommandLocation("acls", "Select an ACL"),

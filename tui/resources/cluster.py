@@ -27,17 +27,20 @@ RESOURCE_TYPE: Final = ResourceType(
     (
         Screen("overview", "overview.view.OverviewView", "1", "show cluster health and throughput",
                ("brokers", "topics", "controller"), tab=("Overview", "Overv"),
-               keywords="home, dashboard, summary, status, health, cluster health, cluster info, cluster id, pulse"),
+               keywords="home, dashboard, summary, status, health, cluster health, cluster info, cluster id, pulse, "
+               "health check, cluster throughput"),
         Screen("problems", "problems.view.ProblemsView", "5", "list current problems, most severe first",
                ("topics", "topic-settings", "sizes", "moves"), words=("urp",), argument=TOPICS_FILTER,
                tab=("Problems", "Prob"),
                keywords="alerts, issues, errors, warnings, incidents, unhealthy, outage, under-replicated partitions, "
                "under-replicated, underreplicated, offline, offline partitions, unavailable, under min isr, "
-               "at min isr, txn, transactions, open transactions, hanging transactions, certificate expiry"),
+               "at min isr, txn, transactions, open transactions, hanging transactions, certificate expiry, "
+               "log directory offline, failed disk, jbod, no leader, leader not available, not enough replicas, "
+               "certificate expires, partitions without leader"),
         Screen("events", "events.view.EventsView", "7", "list broker, leader and ISR changes", ("topics",),
                argument=TOPICS_FILTER, tab=("Events", "Events"),
                keywords="timeline, log, activity, what happened, leader changes, isr shrink, isr expand, flapping, "
-               "unclean election, failover"),
+               "unclean election, failover, isr changes, isr expansion, controller changes"),
     ),
     seen=_read_access,
 )  # fmt: skip

@@ -115,7 +115,8 @@ RESOURCE_TYPE: Final = ResourceType(
                ("connectors",), argument=FILTER, tab=("Connectors", "Conn"),
                problems=(ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED),
                is_useful=_is_connect_configured, is_recorded=_is_connect_configured,
-               keywords="kafka connect, connect, tasks, failed tasks, workers, sinks, sources, debezium, mirrormaker"),
+               keywords="kafka connect, connect, tasks, failed tasks, workers, sinks, sources, debezium, mirrormaker, "
+               "connector status, task status"),
         Screen("connector", "connectors.connector_view.ConnectorView", "",
                "show a connector's tasks, errors and offsets", ("connectors",), argument=CONNECTOR, under="connectors",
                is_recorded=_is_connect_configured, keywords="describe connector, stack trace, connector offsets"),

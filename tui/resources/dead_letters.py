@@ -67,13 +67,14 @@ RESOURCE_TYPE: Final = ResourceType(
                ("dead-letters",), title="dead letters", short="causes", words=("dead-letters",),
                argument=Argument("[TOPIC]", names=complete_topic_name), in_replay=False,
                choice="dead_letters.choice.DeadLetterTopics", under="topics", leads=_dead_letters_location,
-               keywords="dlt, dead-letter queue, dead-letter topic, failed records, error topic"),
+               keywords="dlt, dead-letter queue, dead-letter topic, failed records, error topic, inspect dlq"),
     ),
     (
         Command("send-back", "K", "send back", "send dead letters back to the source topic", HelpGroup.CHANGING,
                 words=("send-back",), operation="send-back", opens="views.dead_letters.changes.send_back",
                 is_local=True, where=CommandLocation(SCREEN, "Open a dead-letter topic and select a cause"),
-                keywords="redrive, requeue, replay dlq, retry dlq, reprocess dead letters"),
+                keywords="redrive, requeue, replay dlq, retry dlq, reprocess dead letters, retry failed records, "
+                "reprocess dlq, replay dead letters"),
     ),
     _read_access,
 )  # fmt: skip

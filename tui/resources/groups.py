@@ -96,27 +96,32 @@ RESOURCE_TYPE: Final = ResourceType(
                words=("lag",), argument=FILTER, tab=("Groups", "Groups"), problems=_PROBLEMS,
                is_recorded=_has_group_data,
                keywords="consumer lag, consumer groups, consumers, cg, backlog, time lag, lagging, behind, offsets, "
-               "share groups, streams groups, subscribers"),
+               "share groups, streams groups, subscribers, group state, empty groups, inactive groups, catch-up time"),
         Screen("group", "groups.group_view.GroupView", "", "show a group's offsets, lag and members", ("lag",),
                argument=GROUP, under="groups", is_recorded=_has_group_data,
                keywords="describe group, describe consumer group, members, committed offsets, partition assignment, "
-               "coordinator"),
+               "coordinator, consumer offsets, current offset, lag per partition, assigned partitions, consumer host, "
+               "client id"),
         Screen("why", "causes.view.CausesView", "", "diagnose the lag of a group by name", ("causes",),
                title="lag causes", short="lag causes", argument=GROUP, in_replay=False, under="groups"),
         Screen("group-history", "group_history.view.GroupHistoryView", "", "show a group's past lag and rebalances",
                ("past",), title="group history", short="history", argument=GROUP, in_replay=False, under="groups",
-               keywords="rebalances, consumer rebalance, rebalance storm, lag history, lag chart"),
+               keywords="rebalances, consumer rebalance, rebalance storm, lag history, lag chart, frequent rebalances, "
+               "lag over time, lag spike"),
     ),
     (
         Command("why-here", "W", "diagnose lag", "find out why the group is lagging", HelpGroup.MOVING,
                 words=("diagnose",), leads=_diagnosis_location, helps=True, is_local=True, in_replay=False,
                 where=_SELECT,
-                keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause"),
+                keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause, "
+                "lag growing, lag increasing, falling behind, not consuming, hot key"),
         Command("reset-offsets", "R", "reset offsets", "reset the group's offsets", HelpGroup.CHANGING,
                 words=("reset-offsets", "reset"), argument=GROUP, operation="reset-offsets",
                 opens="views.groups.changes.prompt_reset_offsets", is_local=True, where=_SELECT,
                 keywords="set offsets, reset consumer group, rewind, skip record, shift offsets, fast forward, "
-                "reprocess, reconsume, to earliest, to latest, to datetime, import offsets"),
+                "reprocess, reconsume, to earliest, to latest, to datetime, import offsets, reset to timestamp, "
+                "change offsets, seek consumer group, skip poison pill, skip bad record, skip backlog, replay topic, "
+                "restore offsets"),
         Command("delete-group", "", "delete group", "delete the group and its offsets", HelpGroup.CHANGING,
                 words=("delete-group",), argument=GROUP, operation="delete-group", stands_for="delete",
                 is_local=True, where=_SELECT, keywords="delete consumer group"),

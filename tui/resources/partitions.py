@@ -35,7 +35,8 @@ RESOURCE_TYPE: Final = ResourceType(
     (
         Screen("partitions", "partitions.view.PartitionsView", "4", "list partitions with their leader and ISR",
                ("topics",), argument=TOPICS_FILTER, tab=("Partitions", "Part"), problems=_PROBLEMS,
-               keywords="isr, in-sync replicas, replicas, leaders, followers, replica assignment, elr, shards"),
+               keywords="isr, in-sync replicas, replicas, leaders, followers, replica assignment, elr, shards, "
+               "partition leader, leader epoch, eligible leader replicas"),
         Screen("moves", "reassignments.view.ReassignmentsView", "", "show the progress of reassignments", ("moves",),
                title="reassignments", word="reassignments", in_replay=False, under="partitions",
                keywords="reassignment status, reassignment progress, throttle, replication throttle"),
@@ -45,13 +46,14 @@ RESOURCE_TYPE: Final = ResourceType(
                 words=("elect",), operation="elect-leaders", opens="views.partitions.changes.elect", is_local=True,
                 where=_SELECT,
                 keywords="leader election, preferred leader election, preferred replica election, ple, "
-                "rebalance leaders, balance leadership, leader imbalance"),
+                "rebalance leaders, balance leadership, leader imbalance, change leader, rebalance partition leaders"),
         Command("move", "M", "reassign", "move replicas or change replication factor", HelpGroup.CHANGING,
                 words=("reassign", "move"), operation="reassign", opens="views.partitions.changes.move",
                 is_local=True, where=_SELECT,
                 keywords="reassign partitions, replication factor, rf, increase replication factor, add replicas, "
                 "move partitions, rebalance partitions, drain, drain broker, evacuate broker, decommission, "
-                "decommission broker, migrate partitions"),
+                "decommission broker, migrate partitions, decrease replication factor, move replicas, "
+                "rack-aware placement, throttle reassignment, balance disks, scale out, scale down"),
         Command("cancel-move", "X", "cancel", "cancel the selected reassignments", HelpGroup.CHANGING,
                 words=("cancel-reassignment",), operation="cancel-reassignment", is_local=True, needs_selection=True,
                 where=CommandLocation("moves", "Select a reassignment"), keywords="abort reassignment, "

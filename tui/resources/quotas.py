@@ -81,8 +81,9 @@ RESOURCE_TYPE: Final = ResourceType(
     (
         Command("add-quota", "", "add quota", "add a quota for a user, client or IP", HelpGroup.CHANGING,
                 words=("add-quota",), operation="set-quota", stands_for="add-rule", makes_new=True, is_local=True,
-                where=CommandLocation("quotas"), keywords="set quota, throttle client, throttle producer, "
-                "rate limit client"),
+                where=CommandLocation("quotas"),
+                keywords="set quota, throttle client, throttle producer, rate limit client, throttle consumer, "
+                "throttle user, rate limit producer, rate limit consumer, limit bandwidth, connection rate"),
         Command("edit-quota", "", "edit quota", "edit the selected quota", HelpGroup.CHANGING, words=("edit-quota",),
                 operation="set-quota", stands_for="edit-config", is_local=True, needs_selection=True, where=_SELECT),
         Command("delete-quota", "", "delete quota", "delete all limits of the selected quota", HelpGroup.CHANGING,

@@ -77,34 +77,40 @@ RESOURCE_TYPE: Final = ResourceType(
                in_replay=False, choice="topics.choice.TopicChoice",
                tab=("Records", "Rec"), short="records", named=_parse_tail_location, begins_anew=True,
                keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
-               "kcat, payload, headers, tombstones"),
+               "kcat, payload, headers, tombstones, filter records, filter by json field, filter by header, "
+               "filter by key, search by value, query, jq, decode avro, decode protobuf, deserialize, hex, kafkacat, "
+               "consume topic"),
     ),
     (
         Command("tail-here", "t", "tail", "show the records of the selected topic", HelpGroup.MOVING,
                 words=("show-records",), leads=_selected_tail_location, needs_topic=True, in_replay=False,
                 where=CommandLocation("topics", "Select a topic")),
         Command("follow", "f", "follow", "start or stop following new records", HelpGroup.SHOWING,
-                words=("follow",), is_local=True, where=_OPEN, keywords="autoscroll, live tail"),
+                words=("follow",), is_local=True, where=_OPEN,
+                keywords="autoscroll, live tail, real time, stream records"),
         Command("all-partitions", "w", "all partitions", "search all partitions, or only the key's own",
                 HelpGroup.SHOWING, words=("all-partitions",), is_local=True,
                 where=CommandLocation("tail", "Open a topic and filter by key=KEY")),
         Command("from", "b", "start position", "read from earliest, latest, -100, +OFFSET, -5m or a time",
                 HelpGroup.SHOWING, words=("from",), argument=Argument("WHERE", names=_complete_start_position),
                 is_local=True, where=_OPEN,
-                keywords="from beginning, go to offset, jump to offset, seek to timestamp, since"),
+                keywords="from beginning, go to offset, jump to offset, seek to timestamp, since, "
+                "consume from timestamp, consume from offset, consume from beginning, consume from date, last records, "
+                "latest records, time range"),
         Command("budget", "", "rate limit", "limit the read rate (20, or none); < halves it, > doubles it",
                 HelpGroup.SHOWING, words=("rate-limit", "budget"), argument=Argument("MB/s"), is_local=True,
                 where=_OPEN),
         Command("find-elsewhere", "F", "trace", "search other topics for this key or trace ID", HelpGroup.MOVING,
                 words=("trace",), is_local=True, in_replay=False, where=_SELECT,
-                keywords="correlation id, trace id, search across topics, search all topics"),
+                keywords="correlation id, trace id, search across topics, search all topics, search multiple topics"),
         Command("stop-reading", "ctrl+x", "stop search", "stop the search and keep its results", HelpGroup.SHOWING,
                 shown="^x", words=("stop-search",), is_local=True, in_replay=False, where=_OPEN,
                 keywords="cancel search"),
         Command("send-again", "", "resend", "resend the record, optionally edited", HelpGroup.CHANGING,
                 words=("resend",), operation="produce", opens="views.resend.opening.send_again",
                 stands_for="produce", is_local=True, needs_topic=True, needs_selection=True, where=_SELECT,
-                keywords="send again, republish, replay record, edit record, copy record to topic"),
+                keywords="send again, republish, replay record, edit record, copy record to topic, "
+                "copy records between topics"),
     ),
     seen=_read_access,
 )  # fmt: skip

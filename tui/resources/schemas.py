@@ -59,7 +59,8 @@ RESOURCE_TYPE: Final = ResourceType(
     (
         Screen("schemas", "schemas.view.SchemasView", "", "list Schema Registry subjects and versions", ("schemas",),
                words=("schema", "subjects"), argument=TOPICS_FILTER, in_replay=False,
-               keywords="schema registry, registry, sr, avro, protobuf, json schema, schema diff, schema evolution"),
+               keywords="schema registry, registry, sr, avro, protobuf, json schema, schema diff, schema evolution, "
+               "schema versions, compare schemas"),
     ),
     (
         Command("schema-here", "v", "schema", "show the schema of the record or topic", HelpGroup.MOVING,
@@ -68,7 +69,9 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("set-compatibility", "", "set compatibility", "set the subject's compatibility level",
                 HelpGroup.CHANGING, words=("compatibility",), operation="set-compatibility",
                 opens="views.schemas.changes.set_compatibility", stands_for="edit-config", is_local=True,
-                where=_SELECT, keywords="compatibility level, schema compatibility, backward, forward, transitive"),
+                where=_SELECT,
+                keywords="compatibility level, schema compatibility, backward, forward, transitive, "
+                "compatibility mode"),
         Command("delete-schema", "", "delete schema", "delete the subject or one of its versions", HelpGroup.CHANGING,
                 words=("delete-schema",), operation="delete-schema", opens="views.schemas.changes.delete_schema",
                 stands_for="delete", is_local=True, where=_SELECT, keywords="delete subject"),

@@ -122,12 +122,14 @@ RESOURCE_TYPE: Final = ResourceType(
     (
         Screen("topics", "topics.view.TopicsView", "3", "list topics with size, throughput and health",
                ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, tab=("Topics", "Topics"),
-               keywords="bytes, size, topic size, largest topics, biggest topics, disk, disk usage, growth, "
-               "retention, unused topics, idle topics, empty topics, last write"),
+               keywords="bytes, size, topic size, largest topics, biggest topics, disk, disk usage, growth, retention, "
+               "unused topics, idle topics, empty topics, last write, search topics, topic count, inactive topics, "
+               "marked for deletion"),
         Screen("topic", "topic.view.TopicView", "", "show the details of one topic", ("topics", "topic-settings"),
                argument=TOPIC, under="topics",
                keywords="describe topic, producers, active producers, transactional id, end offsets, high watermark, "
-               "log start offset, record count"),
+               "log start offset, record count, topic details, count records, number of records, earliest offset, "
+               "latest offset, topic consumers, writers, how many records, who consumes topic, who produces to topic"),
         Screen("chart", "chart.view.ChartView", "c", "chart throughput for the selected rows", ("topics",),
                argument=TOPICS, leads=_chart_location, pins=_charted_topics,
                keywords="graph, plot, throughput, traffic, metrics, bytes, bytes in, bytes per second, "
@@ -141,7 +143,7 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("describe", "d", "configs", "show the configs of the topic or broker", HelpGroup.MOVING,
                 words=("describe",), is_local=True, where=_SELECT,
                 keywords="config, configuration, settings, properties, overrides, topic config, broker config, "
-                "retention"),
+                "retention, describe configs"),
         Command("internal", "i", "internal", "show or hide internal topics", HelpGroup.SHOWING,
                 words=("internal",), is_local=True, where=CommandLocation("topics"),
                 keywords="system topics, hidden topics, __consumer_offsets"),
@@ -151,7 +153,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 shown="]", words=("zoom-out",), is_local=True, where=CommandLocation("chart")),
         Command("create", "n", "new", "create a topic", HelpGroup.CHANGING, words=("create",),
                 argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create",
-                keywords="create topic, new topic"),
+                keywords="create topic, new topic, create compacted topic"),
         Command("create-like", "N", "clone", "create a topic with the same configs", HelpGroup.CHANGING,
                 words=("clone",), operation="create-topic", opens="views.topics.changes.create_like", is_local=True,
                 needs_topic=True, needs_selection=True, where=_SELECT,
@@ -162,21 +164,27 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("produce", "P", "produce", "produce a record to the topic", HelpGroup.CHANGING,
                 words=("produce",), argument=TOPIC, operation="produce", opens="views.topics.changes.produce",
                 needs_topic=True, where=_SELECT,
-                keywords="publish, send record, write record, test record, console producer, send tombstone"),
+                keywords="publish, send record, write record, test record, console producer, send tombstone, "
+                "produce with headers, produce with key, produce to partition, produce avro, produce json, "
+                "produce tombstone, null value"),
         Command("add-partitions", "plus", "add partitions", "add partitions (changes where keys go)",
                 HelpGroup.CHANGING, shown="+", words=("add-partitions",), argument=TOPIC, operation="add-partitions",
                 is_local=True, is_for_one=True, where=_SELECT,
-                keywords="increase partitions, more partitions, change partition count, repartition, scale topic"),
+                keywords="increase partitions, more partitions, change partition count, repartition, scale topic, "
+                "increase partition count, expand topic"),
         Command("edit-config", "e", "edit", "change a topic or broker config", HelpGroup.CHANGING,
                 words=("edit-config", "config"), argument=TOPIC, operation="alter-config",
                 opens="views.topics.changes.edit_config", is_local=True, where=_SELECT,
                 keywords="alter config, set config, settings, retention, set retention, retention.ms, retention.bytes, "
                 "ttl, cleanup.policy, compaction, compression, min.insync.replicas, min isr, max.message.bytes, "
-                "segment size, dynamic config, unclean.leader.election.enable"),
+                "segment size, dynamic config, unclean.leader.election.enable, change retention, increase retention, "
+                "decrease retention, retention period, enable compaction, max record size, record too large, "
+                "remove override, reset config"),
         Command("delete-records", "", "delete records", "delete records before an offset or a time",
                 HelpGroup.CHANGING, words=("delete-records",), argument=TOPIC, operation="delete-records",
                 is_local=True, is_for_one=True, where=_SELECT,
-                keywords="purge, purge topic, truncate, truncate topic, empty topic, clear topic, trim, free space"),
+                keywords="purge, purge topic, truncate, truncate topic, empty topic, clear topic, trim, free space, "
+                "delete old records, wipe topic"),
         Command("recreate", "", "recreate topic", "recreate a deleted topic, without its data", HelpGroup.CHANGING,
                 words=("recreate",), argument=NEW_TOPIC, operation="create-topic",
                 opens="views.topics.changes.recreate", keywords="undelete, restore topic, undo delete"),

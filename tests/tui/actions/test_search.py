@@ -33,6 +33,25 @@ def test_the_first_result(name: str, queries: tuple[str, ...]) -> None:
     assert {query: search(query)[0].command.name for query in queries} == dict.fromkeys(queries, name)
 
 
+@pytest.mark.parametrize(
+    ("query", "name"),
+    [
+        ("filter messages by a JSON field", "tail"),
+        ("produce a message with headers", "produce"),
+        ("offline log dirs", "problems"),
+        ("log directories offline", "problems"),
+        ("read from a timestamp", "from"),
+        ("restart the failed connector", "restart-connector"),
+        # Only some of the words match, and the rarest of them decide.
+        ("rewind consumer to yesterday", "reset-offsets"),
+        ("truncate my huge staging topic", "delete-records"),
+        ("graceful broker shutdown", "may-stop"),
+    ],
+)
+def test_a_natural_phrase_finds_its_command_first(query: str, name: str) -> None:
+    assert search(query)[0].command.name == name
+
+
 def test_every_command_word_finds_its_own_command_first() -> None:
     first = {word: (search(word)[0].command.name, each.name) for each in COMMANDS for word in each.words}
     assert {word: names for word, names in first.items() if names[0] != names[1]} == {}
@@ -49,7 +68,7 @@ def test_a_change_without_a_plan_is_found_only_by_its_own_name() -> None:
     }  # fmt: skip
     restart = BY_NAME["restart-connector"]
     assert search("restart connector")[0].command is restart
-    for query in ("rolling restart", "restart broker", "failed tasks", "restrat"):
+    for query in ("rolling restart", "restart broker", "failed tasks", "restrat", "never restart connector"):
         assert restart not in [each.command for each in search(query)]
     assert find_by_synonym("restart connector") is None
 
