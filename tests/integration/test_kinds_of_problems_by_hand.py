@@ -165,7 +165,9 @@ def test_a_certificate_ends(secured: Secured, tmp_path: Path, report: Report) ->
             renew(days)
             view = watcher.wait_for(
                 f"a certificate ends in {days} days",
-                lambda view, severity=severity: [str(one.severity) for one in view.wrong] == [severity],
+                lambda view, severity=severity: (
+                    [str(one.severity) for one in view.counted_problems] == [severity]
+                ),
             )
             (problem,) = view.counted_problems
             assert (problem.kind, problem.next) == ("certificate-ends", SuggestedAction.RENEW)

@@ -62,7 +62,7 @@ def named_in_centre() -> dict[str, set[str]]:
 
 @pytest.mark.parametrize(("file", "kind"), list(zip(FILES, KINDS, strict=True)), ids=FILES)
 def test_the_centre_knows_no_screen_and_no_command_of_a_kind(file: str, kind: ResourceType) -> None:
-    own = {f"kinds.{file}", *(each.name for each in (*kind.screens, *kind.commands))}
+    own = {f"resources.{file}", *(each.name for each in (*kind.screens, *kind.commands))}
     own |= {
         f".{command.name.replace('-', '_')}"
         for command in kind.commands

@@ -161,7 +161,7 @@ async def test_a_command_asks_for_half_over_each_of_two_connections(broker: Brok
     assert broker.lanes == [Lane.BULK, Lane.WHOLE]
     assert [len(asked) for asked in broker.asked] == [BATCH + 1, BATCH]
     assert question.has_unrequested_topics
-    await question.ask()
+    await question.poll()
     assert broker.asked[-1] == ["new"]
     assert not question.has_unrequested_topics
 

@@ -32,7 +32,7 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
         profile("dev", closed_port()) + profile("prod", closed_port(), 'environment = "production"')
     )
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
-    for name in ("prepare", "favour_the_screen"):
+    for name in ("prepare", "tune_for_responsiveness"):
         monkeypatch.setattr(terminal, name, lambda: None)
     made: list[ClusterSwitcher] = []
 

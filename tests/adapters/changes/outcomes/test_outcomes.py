@@ -184,7 +184,7 @@ def test_many_faults_at_once(trials: Trials) -> None:
     assert not wrong, "\n".join(wrong)
 
 
-OWNS_UP = re.compile(r"unknown|cannot be|Cannot (check|determine)|could not|not authorized|did not")
+OWNS_UP = re.compile(r"unknown|cannot be|Cannot (check|determine)|[Cc]ould not|not authorized|did not")
 
 
 async def planned(name: str, folder: Path, at: Mapping[int, Fault]) -> tuple[ChangePlan | None, int]:

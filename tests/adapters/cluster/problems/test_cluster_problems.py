@@ -53,7 +53,7 @@ def test_a_missing_broker_is_one_problem_with_all_that_it_does():
         topic("well", 4),
         missing=[3],
     )
-    (problem,) = look(seen).wrong
+    (problem,) = look(seen).counted_problems
     assert (problem.key, problem.severity, problem.since) == ("broker-missing:3", Severity.RED, 50.0)
     assert problem.effect == ProblemImpact(
         offline=1, refuse_writes=3, one_from_refusing=6, one_from_offline=2, lack_a_copy=9, topic="audit"
@@ -73,7 +73,7 @@ def test_a_missing_broker_that_stops_nobody_is_amber():
 
 def test_what_no_broker_explains_is_told_by_topic():
     seen = snapshot(topic("orders", 3, isr=(1,)), topic("late", isr=(1, 2), min_isr=1), only_copy_on(2))
-    told = [(problem.kind, problem.about.topic, problem.severity) for problem in look(seen).wrong]
+    told = [(problem.kind, problem.about.topic, problem.severity) for problem in look(seen).counted_problems]
     assert told == [
         (ProblemKind.UNDER_MIN_ISR, "orders", Severity.RED),
         (ProblemKind.PARTITIONS_OFFLINE, "audit", Severity.RED),
@@ -91,7 +91,10 @@ def test_many_topics_have_one_row_together():
 def test_of_many_topics_the_worst_are_named():
     late = (topic(f"topic-{number:03}", isr=(1, 2), min_isr=1) for number in range(70))
     seen = look(snapshot(*late, topic("worse", isr=(1,)), only_copy_on(2, "worst")))
-    assert [problem.key for problem in seen.wrong][:2] == ["partitions-offline:worst", "under-min-isr:worse"]
+    assert [problem.key for problem in seen.counted_problems][:2] == [
+        "partitions-offline:worst",
+        "under-min-isr:worse",
+    ]
     assert seen.by_key["under-replicated:*"].effect.lack_a_copy == 22
 
 
@@ -126,7 +129,10 @@ def test_a_lost_disk_is_the_cause_of_what_lay_there():
     lost = {3: (LogDirUsage("/a", None, 100, 60), LogDirUsage("/d", "KafkaStorageException", None, None))}
     seen = snapshot(only_copy_on(3), topic("orders", 2, isr=(1, 2)), topic("late", isr=(1, 3)))
     view = look(replace(seen, sizes=DiskSizes(1, {}, lost)))
-    assert [problem.key for problem in view.wrong] == ["log-directory-failed:3:/d", "under-replicated:late"]
+    assert [problem.key for problem in view.counted_problems] == [
+        "log-directory-failed:3:/d",
+        "under-replicated:late",
+    ]
     assert view.worst.effect == ProblemImpact(offline=1, one_from_refusing=2)
     lacking = view.of(ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_REPLICATED)
     causes = {problem.about.topic: problem.explained_by for problem in lacking}
@@ -136,7 +142,7 @@ def test_a_lost_disk_is_the_cause_of_what_lay_there():
 def test_a_cluster_without_any_broker_is_not_well():
     """As ZooKeeper tells it, where no broker was ever named."""
     view = look(ClusterSnapshot(is_loaded=True, brokers_loaded=True))
-    assert [(problem.key, problem.severity) for problem in view.wrong] == [
+    assert [(problem.key, problem.severity) for problem in view.counted_problems] == [
         ("cluster-unreachable", Severity.RED)
     ]
 
@@ -168,7 +174,7 @@ def test_a_silent_cluster_explains_its_brokers():
     silence = ReadFailure(*NO_BROKER, "connection refused", since=42.0, blocks=True)
     seen = replace(snapshot(topic("orders", 3), missing=[1, 2, 3]), faults=(silence,), sources=("poll",))
     view = look(seen)
-    assert [problem.key for problem in view.wrong] == ["cluster-unreachable"]
+    assert [problem.key for problem in view.counted_problems] == ["cluster-unreachable"]
     assert (view.worst.since, view.worst.reason) == (42.0, "connection refused")
     assert len(view.problems) == 4
     never_heard = look(replace(seen, sources=())).worst

@@ -341,7 +341,7 @@ async def test_a_late_answer_is_no_matter_for_a_topic_made_anew_with_fewer_parti
             await arrives.wait()
             return told
 
-        monkeypatch.setattr(line, "ask", ask_slowly)
+        monkeypatch.setattr(line, "send", ask_slowly)
         await cluster.tick(a=10)
         cluster.leaders.topics[:] = [topic("a", (1, 1))]
         await cluster.tick()

@@ -54,8 +54,8 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
             told.append(answer.at)
             return answer
 
-        monkeypatch.setattr(store, "finish", finish_noted)
-        monkeypatch.setattr(line, "ask", ask_noted)
+        monkeypatch.setattr(store, "record_tick", finish_noted)
+        monkeypatch.setattr(line, "send", ask_noted)
         for _ in range(3 * SETTLED_TICKS):
             view = await cluster.tick()
         assert SETTLED_TICKS <= len(looks) < 2 * SETTLED_TICKS
@@ -93,7 +93,7 @@ async def test_where_no_leader_answers_nothing_is_prepared_for_them_and_they_are
             await stub.stop()
         tried = Counter[int]()
         for line in cluster.rates.lines.known.values():
-            monkeypatch.setattr(line, "ask", partial(_noted, tried, line.broker, line.send))
+            monkeypatch.setattr(line, "send", partial(_noted, tried, line.broker, line.send))
         for _ in range(BACKOFF_AFTER_FAILURES + 3):
             view = await cluster.tick()
         assert set(tried.values()) == {BACKOFF_AFTER_FAILURES}

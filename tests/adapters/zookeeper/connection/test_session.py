@@ -357,6 +357,7 @@ async def test_nothing_can_be_written(server: FakeServer, opened: Opened, write:
     public = {name for name in dir(session) if not name.startswith("_")}
     assert public == {
         "start", "close", "state", "failure", "failed_rounds", "heard_at", "waiting_since", "timeout_error",
+        "under_way",
         "get", "children", "read_many", "watch_tree",
     }  # fmt: skip
     assert isinstance(session, ZNodeReader)
