@@ -311,7 +311,7 @@ class View(Vertical):
         """Return a message that explains when the failed connection will be retried or how to recover from it."""
         if self.state.snapshot.reaches_other_cluster and self.state.snapshot.brokers_loaded:
             key = self.state.key("refresh")
-            return f"Showing stale data. Press {key} to switch clusters, unless --expect-cluster-id is set."
+            return f"Stale data. Press {key} to switch clusters, unless --expect-cluster-id is set."
         wait_s = self.state.feed.login_wait_s()
         if not wait_s:
             return "Retrying automatically."

@@ -34,7 +34,7 @@ def told(monkeypatch: pytest.MonkeyPatch) -> list[GroupFacts | AdapterError]:
         def __init__(self, pool: object, snapshot: object, name: str, *, timeout_s: float) -> None:
             self.group = name
 
-        async def look(self) -> GroupFacts:
+        async def poll(self) -> GroupFacts:
             answer = answers.pop(0) if len(answers) > 1 else answers[0]
             if isinstance(answer, AdapterError):
                 raise answer

@@ -51,7 +51,7 @@ class Brokers:
                 raise self.error
             return assess_stop(snapshot(), nodes)
 
-        return SimpleNamespace(look=look)
+        return SimpleNamespace(check=look)
 
 
 async def quorum_of(_: object, snapshot: ClusterSnapshot) -> Quorum | None:
