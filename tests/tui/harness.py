@@ -62,6 +62,12 @@ class Console:
         focused.post_message(events.Paste(text))
         await self.settle()
 
+    async def command(self, text: str) -> None:
+        """Run a command on the `:` command line."""
+        await self.press("colon")
+        await self.type(text)
+        await self.press("enter")
+
     async def give(self, snapshot: ClusterSnapshot) -> None:
         self.feed.give(snapshot)
         await self.settle()

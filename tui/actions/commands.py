@@ -13,6 +13,7 @@ __all__ = (
     "BY_NAME",
     "BY_WORD",
     "COMMANDS",
+    "EXPORT_FORMATS",
     "TABLE_KEYS",
     "Argument",
     "Command",
@@ -23,6 +24,10 @@ __all__ = (
 
 _ANY_LIST: Final = CommandLocation("topics")
 _ANY_ROW: Final = CommandLocation("topics", "Select a row")
+EXPORT_FORMATS: Final = ("csv", "json", "screenshot")
+_EXPORT_FORMAT: Final = Argument(
+    "[format]", names=lambda _, start: (name for name in EXPORT_FORMATS if name.startswith(start))
+)
 
 COMMANDS: Final = (
     *SCREEN_COMMANDS,
@@ -39,8 +44,9 @@ COMMANDS: Final = (
     Command("filter", "slash", "filter", "filter by name: text, !exclude or ~regex", HelpGroup.SHOWING, shown="/",
             words=("filter",), argument=Argument("[text]"), is_local=True, where=_ANY_LIST,
             keywords="search, find, regex, regular expression"),
-    Command("sort", "s", "sort", "sort by the next column", HelpGroup.SHOWING, words=("sort",), is_local=True,
-            where=_ANY_LIST, keywords="order by, rank, sort by size, sort by name"),
+    Command("sort", "s", "sort", "sort by the next or the named column", HelpGroup.SHOWING, words=("sort",),
+            argument=Argument("[column]"), is_local=True, where=_ANY_LIST,
+            keywords="order by, rank, sort by size, sort by name"),
     Command("reverse", "S", "reverse", "reverse the sort order", HelpGroup.SHOWING, words=("reverse",), is_local=True,
             where=_ANY_LIST, keywords="ascending, descending"),
     Command("problems-only", "z", "problems only", "show only rows with problems, or all rows", HelpGroup.SHOWING,
@@ -51,8 +57,9 @@ COMMANDS: Final = (
             keywords="mute, silence, silence alert, acknowledge, ack, dismiss, ignore, suppress"),
     Command("scale", "equals_sign", "sparkline scale", "toggle a shared scale for all sparklines", HelpGroup.SHOWING,
             shown="=", words=("scale",)),
-    Command("export", "ctrl+e", "export", "save this screen to the current directory", HelpGroup.SHOWING, shown="^e",
-            words=("export",), keywords="save, download, dump, screenshot, write file, svg, json, csv"),
+    Command("export", "ctrl+e", "export", "save this screen, or its table as csv or json", HelpGroup.SHOWING,
+            shown="^e", words=("export",), argument=_EXPORT_FORMAT,
+            keywords="save, download, dump, screenshot, write file, svg, json, csv"),
     Command("pause", "p", "pause", "pause or resume screen updates", HelpGroup.SHOWING, words=("pause",),
             keywords="freeze, play, unpause"),
     Command("utc", "U", "local/UTC", "switch between local time and UTC", HelpGroup.SHOWING, words=("utc",),
@@ -81,6 +88,8 @@ COMMANDS: Final = (
             words=("seek",), argument=TIME_ARGUMENT, in_replay=True, keywords="jump to time"),
     Command("mark", "space", "mark", "mark the row; changes apply to marked rows", HelpGroup.SHOWING, words=("mark",),
             is_local=True, where=_ANY_ROW, keywords="select, multi-select, bulk"),
+    Command("mark-all", "asterisk", "mark all", "mark all rows that pass the filter", HelpGroup.SHOWING,
+            shown="*", words=("mark-all",), is_local=True, where=_ANY_LIST, keywords="select all"),
     Command("unmark", "u", "unmark", "unmark all rows", HelpGroup.SHOWING, words=("unmark",), is_local=True,
             keywords="deselect, clear selection"),
     *(command for kind in KINDS for command in kind.commands),

@@ -20,6 +20,7 @@ from textual.worker import Worker, WorkerState
 from ktui.adapters.cluster.model import is_same_except_quorum
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.commands import BY_NAME, COMMANDS
 from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.application import startup_preview
@@ -59,6 +60,7 @@ from ktui.widgets.bars.filter_bar import FilterBar
 from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import line
 
 MIN_SIZE: Final = Size(*startup_preview.MIN_TERMINAL_SIZE)
@@ -312,8 +314,10 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             # Open the bar anyway. Otherwise the letters typed next would run as commands.
             self.refuse("This screen has no filter.")
             self.open_filter()
-        else:
+        elif self.dispatch.handles_key(name):
             await self.dispatch.run(name)
+        else:
+            self.dispatch.explain_inactive_key(name)
         self.update_subscriptions()
 
     @property
@@ -322,14 +326,31 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         return "filter" in self.pages.view.offered_commands()
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Disable command keys while the user is typing, a dialog is open or the command does not apply."""
+        """Disable command keys while the user is typing or a dialog is open, or if the key has another use here."""
         if action == "run":
             is_typing = self.filter_bar.is_open or self.command_bar.is_open
             name = str(parameters[0])
             return not (is_typing or self.has_dialog) and (
-                name == "filter" or self.dispatch.handles_key(name)
+                name == "filter" or self.dispatch.handles_key(name) or not self._has_other_use(name)
             )
         return action != "command_palette" or not self.has_dialog
+
+    def _has_other_use(self, name: str) -> bool:
+        """Return whether the key of a command that does not apply moves the focus or runs another command."""
+        if BY_NAME[name].comes_first and len(self.screen.focus_chain) > 1:
+            return True
+        keymap = self.state.settings.keymap
+        bound = {
+            command.name: set(keymap.get(command.name, command.keys).split(",")) - {""}
+            for command in COMMANDS
+        }
+        return any(keys & bound[name] and self.dispatch.handles_key(other) for other, keys in bound.items())
+
+    @on(BigTable.Selected)
+    def _explain_unopened_row(self) -> None:
+        """Say why `enter` does nothing on a row that no view has opened."""
+        if not self.has_dialog:
+            self.dispatch.explain_inactive_key("open")
 
     def action_interrupt(self) -> None:
         """Exit with the exit code for an interrupt."""
@@ -374,6 +395,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def _complete(self, text: str) -> list[str]:
         """Return the completions for text typed in the command bar."""
+        if text.startswith("sort "):
+            lines = (f"sort {column.name}" for column in self.pages.view.sortable_columns())
+            return [candidate for candidate in lines if candidate.startswith(text)]
         return completions(
             text,
             self.state.newest,

@@ -40,7 +40,7 @@ def target_location(shown: ConsoleContext, command: Command) -> Location | None:
 
 def available_commands(shown: ConsoleContext) -> frozenset[str]:
     """Return the names of the commands that can run in the current context."""
-    offers = shown.pages.view.offered_commands()
+    offers = shown.pages.view.all_commands()
     return frozenset(
         command.name
         for command in COMMANDS
@@ -51,13 +51,13 @@ def available_commands(shown: ConsoleContext) -> frozenset[str]:
 def unavailable_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that the command cannot run in the current context, or None if it can."""
     return disabled_reason(shown, command) or _inapplicable_reason(
-        shown, command, shown.pages.view.offered_commands()
+        shown, command, shown.pages.view.all_commands()
     )
 
 
 def is_key_active(shown: ConsoleContext, command: Command) -> bool:
     """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
-    is_here = _inapplicable_reason(shown, command, shown.pages.view.offered_commands()) is None
+    is_here = _inapplicable_reason(shown, command, shown.pages.view.all_commands()) is None
     return is_here and _unsupported_reason(shown, command) is None
 
 
@@ -108,6 +108,8 @@ def _inapplicable_reason(shown: ConsoleContext, command: Command, offers: frozen
 
 def not_available_message(shown: ConsoleContext, command: Command) -> str:
     """Return a message that says the command is not available here and where to find it."""
+    if (reason := shown.pages.view.why_unavailable(command.name)) is not None:
+        return reason
     message, where = f"{command.display_name} is not available here.", command.where
     if where is None:
         return message

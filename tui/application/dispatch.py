@@ -9,7 +9,7 @@ from textual.theme import BUILTIN_THEMES
 
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
-from ktui.tui.actions.commands import BY_NAME, Command
+from ktui.tui.actions.commands import BY_NAME, EXPORT_FORMATS, Command
 from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.resource_types import resolve_command
 from ktui.tui.actions.screens import BY_NAME as SCREENS
@@ -137,6 +137,11 @@ class CommandDispatcher:
         """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
         return is_key_active(self._host, BY_NAME[name])
 
+    def explain_inactive_key(self, name: str) -> None:
+        """Say why the key of a command does nothing here."""
+        if (reason := unavailable_reason(self._host, BY_NAME[name])) is not None:
+            self._host.remark(reason)
+
     async def run(self, name: str) -> None:
         """Run a command from its key or the palette, or show why it cannot run."""
         self._host.pages.view.select_row_for(name)
@@ -167,7 +172,8 @@ class CommandDispatcher:
         elif command.argument.is_required:
             self._open_command_bar(f"{command.words[0]} ")
         else:
-            self._host.pages.view.run_command(name)
+            view = self._host.pages.view
+            (view.run_table_command if name in view.table_commands() else view.run_command)(name)
             self._host.show_keys()
 
     def _screen_location(self, name: str) -> Location | None:
@@ -269,6 +275,10 @@ class CommandDispatcher:
                 self._open_change_dialog(command, argument)
             case "filter" if argument:
                 self._host.pages.view.set_filter(argument)
+            case "sort":
+                self._host.pages.view.run_table_command("sort", argument)
+            case "export":
+                self._export(argument.lower())
             case "put-off":
                 self._snooze_problem(argument)
             case _ if command.is_local and command.argument.is_required:
@@ -400,13 +410,27 @@ class CommandDispatcher:
             self._host.pages.view.run_command("put-off")
         self._host.show_all()
 
-    def _export(self) -> None:
-        """Run the view's own export if it has one, or else save a screenshot."""
-        view = self._host.pages.view
-        if "export" in view.offered_commands():
+    def _export(self, file_format: str = "") -> None:
+        """Save the table or a screenshot in one of the `EXPORT_FORMATS`. Raises CommandError if that is impossible.
+
+        Without a format, run the view's own export if it has one, or else save a screenshot and the table as CSV.
+        """
+        view, screen = self._host.pages.view, self._host.page_stack.here.screen
+        if file_format not in ("", *EXPORT_FORMATS):
+            raise CommandError(f"Unknown format {file_format!r}. Choose from: {', '.join(EXPORT_FORMATS)}.")
+        if file_format == "screenshot":
+            self._host.capture_screen()
+        elif file_format:
+            if not view.export_table(screen, file_format):
+                key = self._host.state.key("export")
+                raise CommandError(
+                    f"This screen has no table rows to export. Press {key} to save what it shows."
+                )
+        elif "export" in view.offered_commands():
             view.run_command("export")
         else:
             self._host.capture_screen()
+            view.export_table(screen, "csv")
 
     def _open_change_dialog(self, command: Command, argument: str = "") -> None:
         """Open the dialog for a change to the resource named in the argument, or else to the selection."""

@@ -20,7 +20,7 @@ def bytes_cell(told: BytesRate | None) -> Cell:
         return TextRun(UNKNOWN, Tone.MUTED)
     if not told.per_s:
         return TextRun("0", Tone.MUTED)
-    number = TextRun(size(round(told.per_s)))
+    number = TextRun(size(round(told.per_s)), value=told.per_s)
     return (number, TextRun(ESTIMATED, Tone.MUTED)) if told.method is RateMethod.LOG_GROWTH else number
 
 

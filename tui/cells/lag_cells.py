@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from math import inf
 from typing import Final
 
 from ktui.adapters.groups.health import has_members
@@ -107,7 +109,7 @@ def time_lag_cell(seen: GroupDetail | GroupPartition | None) -> TextRun:
         return TextRun(UNKNOWN if has_lag_data else "", Tone.MUTED)
     text = "<1s" if 0 < seen.behind_s < 1 else age(seen.behind_s)
     text += "+" if seen.is_behind_at_least else ""
-    return TextRun(text, Tone.NORMAL if is_late(seen) else Tone.MUTED)
+    return TextRun(text, Tone.NORMAL if is_late(seen) else Tone.MUTED, value=seen.behind_s)
 
 
 def trend_cell(trend: float | None, lag: int | None) -> TextRun:
@@ -115,8 +117,9 @@ def trend_cell(trend: float | None, lag: int | None) -> TextRun:
     if lag is None or trend is None:
         return TextRun(READING if lag is not None else "", Tone.MUTED)
     if abs(trend) < STEADY_THRESHOLD:
-        return TextRun("0", Tone.MUTED)
-    return TextRun(f"{'+' if trend > 0 else '-'}{rate(abs(trend))}/s", Tone.WARN if trend > 0 else Tone.MUTED)
+        return TextRun("0", Tone.MUTED, value=trend)
+    text = f"{'+' if trend > 0 else '-'}{rate(abs(trend))}/s"
+    return TextRun(text, Tone.WARN if trend > 0 else Tone.MUTED, value=trend)
 
 
 def pace_cells(detail: GroupDetail | None) -> tuple[TextRun, TextRun]:
@@ -129,7 +132,11 @@ def pace_cells(detail: GroupDetail | None) -> tuple[TextRun, TextRun]:
         unknown = TextRun(READING if detail is not None and detail.lag is not None else "", Tone.MUTED)
         return unknown, unknown
     read, written = (
-        TextRun(f"{rate(per_second)}/s" if per_second else "0", Tone.NORMAL if per_second else Tone.MUTED)
+        TextRun(
+            f"{rate(per_second)}/s" if per_second else "0",
+            Tone.NORMAL if per_second else Tone.MUTED,
+            value=per_second,
+        )
         for per_second in pace
     )
     return read, written
@@ -149,11 +156,11 @@ def catch_up_cell(detail: GroupDetail | None) -> TextRun:
         # The lag of a healthy group goes up and down between commits.
         is_ok = detail.status is LagStatus.OK and not is_late(detail)
         return (
-            TextRun("never", Tone.WARN)
+            TextRun("never", Tone.WARN, value=inf)
             if trend >= STEADY_THRESHOLD and not is_ok
             else TextRun(NONE, Tone.MUTED)
         )
-    return TextRun(age(seconds), Tone.MUTED)
+    return TextRun(age(seconds), Tone.MUTED, value=seconds)
 
 
 def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = False) -> TextRun:
@@ -180,13 +187,17 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
 
 
 def lag_history_cell(past: LagTimeline, width: int) -> Cell:
-    """Render the last ten minutes of lag as a sparkline cell, which is blank until there are two samples."""
+    """Render the last ten minutes of lag as a sparkline cell, which is blank until there are two samples.
+
+    Its value is the highest lag.
+    """
     if len(past) < 2 or width <= 0:
         return TextRun("", Tone.MUTED)
     (first, _), (newest, _) = past[0], past[-1]
     values = _resample_lag(past)
     used_width = max(1, width * (newest - first + 1) // PAST_STEPS)
-    return colour_sparkline(render_sparkline(values, used_width).rjust(width))
+    oldest, *newer = colour_sparkline(render_sparkline(values, used_width).rjust(width))
+    return replace(oldest, value=max(lag for _, lag in past)), *newer
 
 
 def _resample_lag(history: LagTimeline) -> Values:

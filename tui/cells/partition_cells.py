@@ -90,7 +90,7 @@ def leader_cell(partition: Partition, changed: frozenset[ChangedPart] = frozense
     if not partition.is_loaded:
         return TextRun(UNKNOWN, Tone.MUTED)
     if partition.leader == NO_LEADER:
-        return TextRun("none", Tone.BAD)
+        return TextRun("none", Tone.BAD, value=NO_LEADER)
     return TextRun(str(partition.leader), Tone.CHANGED if ChangedPart.LEADER in changed else Tone.NORMAL)
 
 
@@ -109,7 +109,7 @@ def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
             runs.append(TextRun(f"{gap}{broker}{GONE}", Tone.BAD))
         else:
             runs.append(TextRun(f"{gap}{broker}{LAGS}", Tone.WARN))
-    return tuple(runs)
+    return replace(runs[0], value=partition.replicas), *runs[1:]
 
 
 def isr_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> TextRun:
@@ -119,7 +119,7 @@ def isr_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()
     short = len(partition.isr) < len(partition.replicas)
     tone = Tone.WARN if short else Tone.MUTED
     text = f"{len(partition.isr)}/{len(partition.replicas)}"
-    return TextRun(text, Tone.CHANGED if ChangedPart.ISR in changed else tone)
+    return TextRun(text, Tone.CHANGED if ChangedPart.ISR in changed else tone, value=len(partition.isr))
 
 
 def epoch_cell(partition: Partition) -> TextRun:

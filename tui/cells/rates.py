@@ -58,13 +58,14 @@ class RateRenderer:
         value = (self.ordered_by or self.rates).per_s(key)
         tone = Tone.NORMAL if value else Tone.MUTED
         if not self.spark_width:
-            return TextRun(rate(value), tone)
+            return TextRun(rate(value), tone, value=value)
         values = sparkline_samples(self.rates, key, self.spark_width)
         if not any(values):
             values = ()  # A flat line at zero adds nothing to the number.
-        return rate_cell(
+        number, *spark = rate_cell(
             rate(value), values, self.spark_width, top=self.top, number_width=NUMBER_WIDTH, tone=tone
         )
+        return TextRun(number.text, tone, value=value), *spark
 
     def blank(self) -> TextRun:
         """Return the empty cell for a row whose resource no longer exists."""

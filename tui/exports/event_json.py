@@ -26,8 +26,8 @@ def entry_document(entry: TimelineEntry) -> dict[str, Any]:
         detail.append(OBSERVED)
     document = {
         "seq": entry.seq,
-        "at": None if happened_at is None else _format_timestamp(happened_at),
-        "seen_at": _format_timestamp(entry.stamp.seen_at),
+        "at": None if happened_at is None else format_timestamp(happened_at),
+        "seen_at": format_timestamp(entry.stamp.seen_at),
         "kind": str(entry.kind),
         "broker": entry.broker,
         "topic": entry.topic,
@@ -54,6 +54,6 @@ def _to_json_value(value: EntryValue) -> Any:
     return list(value) if isinstance(value, tuple) else value
 
 
-def _format_timestamp(at: float) -> str:
+def format_timestamp(at: float) -> str:
     """Format seconds since the epoch as an ISO 8601 UTC timestamp with milliseconds."""
     return datetime.fromtimestamp(at, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -7,6 +7,7 @@ from itertools import islice
 from typing import Final, Generic, TypeVar
 
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.steps import sorted_in_steps
 from ktui.tui.lists.slices import Steps
 
 LIMIT: Final = 10_000
@@ -20,16 +21,21 @@ Entry = TypeVar("Entry", tuple[int, str], tuple[int, str, int])
 Key = TypeVar("Key", bound=Hashable)
 
 
-def smallest_entries(batches: Iterable[Sequence[Entry]], limit: int = LIMIT) -> Steps[list[Entry]]:
-    """Incrementally find the `limit` smallest entries in the batches, and return them sorted as tuples."""
+def smallest_entries(batches: Iterable[Sequence[Entry]], limit: int | None = LIMIT) -> Steps[list[Entry]]:
+    """Incrementally find the `limit` smallest entries in the batches, and return them sorted as tuples.
+
+    If `limit` is None, return all entries.
+    """
     smallest: list[Entry] = []
     pending: list[Entry] = []
     for batch in batches:
         pending.extend(batch)
-        if len(pending) >= _MERGE_THRESHOLD:
+        if limit is not None and len(pending) >= _MERGE_THRESHOLD:
             smallest = _merge_smallest(smallest, pending, limit)
             pending = []
         yield
+    if limit is None:
+        return (yield from sorted_in_steps(pending, lambda entry: entry))
     return _merge_smallest(smallest, pending, limit)
 
 

@@ -7,14 +7,46 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from typing import Generic, TypeVar, cast
+from typing import Final, Generic, TypeVar, cast
 
 from textual.widget import Widget
 
 from ktui.aliases import method_aliases
 from ktui.tui.lists.slices import SlicedRun, Steps
+from ktui.widgets.output.ordered_keys import OrderedKeysApp
 
 T = TypeVar("T")
+_PAUSE_S: Final = 0.001
+_PAUSE_AFTER_INPUT_S: Final = 0.025
+
+
+class InputPriority:
+    """The pause between two time slices, which lets the application finish with a key press before work resumes.
+
+    A key passes through a dozen message queues, and would otherwise wait for a whole slice at each of them.
+    """
+
+    def __init__(self, owner: Widget) -> None:
+        self._app = owner.app
+        self._seen = self._input_count
+
+    @property
+    def _input_count(self) -> int:
+        return self._app.inputs if isinstance(self._app, OrderedKeysApp) else 0
+
+    async def pause(self) -> None:
+        """Yield to the event loop, for longer if a key or a click has arrived since the last pause."""
+        await asyncio.sleep(_PAUSE_S)
+        if self._seen != self._input_count:
+            self._seen = self._input_count
+            await asyncio.sleep(_PAUSE_AFTER_INPUT_S)
+
+    async def run(self, steps: Steps[T]) -> T:
+        """Run steps to their end in time slices, and return their result."""
+        run = SlicedRun(steps)
+        while not run.run_slice():
+            await self.pause()
+        return cast(T, run.result)
 
 
 @method_aliases(ask="request")
@@ -65,9 +97,10 @@ class IncrementalRebuilder(Generic[T]):
 
     async def _run_remaining_slices(self) -> None:
         """Run slices until no rebuild is running or pending, yielding to the event loop between them."""
+        priority = InputPriority(self._owner)
         try:
             while self._run is not None:
-                await asyncio.sleep(0)
+                await priority.pause()
                 run = self._run
                 if run is not None and run.run_slice():
                     self._finish()

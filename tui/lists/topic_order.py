@@ -3,19 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from typing import Final
 
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.tui.lists.ordering import KeyOrder, smallest_entries
+from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
 from ktui.tui.lists.slices import Steps
 
-SortKey = Callable[[Topic], int]
+SortKey = Callable[[Topic], int | None]
+"""A function that returns a topic's rank, or None if its value is unknown."""
+_UNKNOWN_RANK: Final = 1 << 128
 
 
 class OrderedTopics:
     """A fixed order of topic names, resolved against the current topic data."""
 
-    def __init__(self, order: KeyOrder[str], topics: TopicMap) -> None:
+    def __init__(self, order: KeyOrder[str], topics: TopicMap, known: tuple[int, int] = (0, 0)) -> None:
+        self.known = known
+        """The number of topics whose sort value was known, and the number of topics that were sorted."""
         self._order = order
         self._topics = topics
 
@@ -38,7 +43,7 @@ class OrderedTopics:
 
     def over(self, topics: TopicMap) -> OrderedTopics:
         """Return the same order applied to newer topic data."""
-        return OrderedTopics(self._order, topics)
+        return OrderedTopics(self._order, topics, self.known)
 
 
 def health_sort_key(topic: Topic) -> int:
@@ -49,14 +54,22 @@ def health_sort_key(topic: Topic) -> int:
     return CLASSES_WORST_FIRST.index(worst) * 1_000_000 - min(999_999, topic.health.of_class(worst))
 
 
-def sort_topics(topics: TopicMap, key: SortKey, *, is_reversed: bool) -> Steps[OrderedTopics]:
-    """Incrementally sort the topics by a key, keeping only the first 10,000."""
-    found: list[tuple[int, str]] = yield from smallest_entries(_sort_entry_batches(topics, key, is_reversed))
-    return OrderedTopics(KeyOrder([name for _, name in found]), topics)
+def sort_topics(
+    topics: TopicMap, key: SortKey, *, is_reversed: bool, limit: int | None = LIMIT
+) -> Steps[OrderedTopics]:
+    """Incrementally sort the topics by a key, keeping only the first `limit`. Unknown values always come last."""
+    sign, known = -1 if is_reversed else 1, 0
 
+    def batches() -> Iterator[list[tuple[int, str]]]:
+        """Yield one batch of (rank, topic name) entries per chunk, and count the known ranks."""
+        nonlocal known
+        for chunk in topics.chunks:
+            ranks = [*map(key, chunk.topics)]
+            known += len(ranks) - ranks.count(None)
+            yield [
+                (_UNKNOWN_RANK if rank is None else sign * rank, name)
+                for rank, name in zip(ranks, chunk.names, strict=True)
+            ]
 
-def _sort_entry_batches(topics: TopicMap, key: SortKey, is_reversed: bool) -> Iterator[list[tuple[int, str]]]:
-    """Yield one batch of (sort key, topic name) entries per chunk, negating the keys for a reversed order."""
-    sign = -1 if is_reversed else 1
-    for chunk in topics.chunks:
-        yield [(sign * key(topic), topic.name) for topic in chunk.topics]
+    found: list[tuple[int, str]] = yield from smallest_entries(batches(), limit)
+    return OrderedTopics(KeyOrder([name for _, name in found]), topics, (known, len(topics)))

@@ -59,9 +59,10 @@ def _config_row(value: ConfigValue) -> Row:
 def value_cell(value: ConfigValue, tone: Tone) -> Line:
     """Format a config value with readable units followed by the raw value, as in `7d  604800000`."""
     readable = "" if value.is_sensitive else format_config_units(value.name, value.value or "")
+    exact = HIDDEN if value.is_sensitive else value.value
     if not readable:
-        return (TextRun(value_text(value), tone),)
-    return (TextRun(readable, tone), TextRun(f"  {value_text(value)}", Tone.MUTED))
+        return (TextRun(value_text(value), tone, value=exact),)
+    return (TextRun(readable, tone, value=exact), TextRun(f"  {value_text(value)}", Tone.MUTED))
 
 
 def format_config_units(name: str, value: str) -> str:

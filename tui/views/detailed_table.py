@@ -74,7 +74,7 @@ class DetailedTableView(TableView):
 
     def _update_layout(self) -> None:
         """Divide the height between the table and the detail panel, and hide the panel if it does not fit."""
-        rows = HEADER_HEIGHT + self.table.model.count
+        rows = HEADER_HEIGHT + self.table.listed_rows.count
         fits = rows <= MAX_TABLE_SHARE * self.size.height
         shows_details = rows > HEADER_HEIGHT and (fits or self.KEEPS_DETAILS)
         table_height = (

@@ -16,8 +16,8 @@ _COMMAND_ORDER: Final = (
     "next-problem", "step", "open", "follow", "next-tab", "why-here", "filter", "from", "leaders-only", "out-of-sync",
     "tail-here", "sort", "create", "delete", "edit-config", "produce", "cancel-move", "clear-throttle", "elect", "move",
     "chart", "shorter", "longer", "history", "connected", "describe", "add-partitions", "problems-only",
-    "all-partitions", "schema-here", "mark", "unmark", "internal", "export", "copy", "pause", "create-like", "reverse",
-    "utc", "refresh",
+    "all-partitions", "schema-here", "mark", "unmark", "internal", "export", "copy", "pause", "mark-all",
+    "create-like", "reverse", "utc", "refresh",
 )  # fmt: skip
 """The commands in order of usefulness. They follow the view's own priority keys."""
 _CREATE: Final = "create"

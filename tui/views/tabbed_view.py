@@ -12,17 +12,17 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.view import View
+from ktui.tui.views.table_screen import TableScreen
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL
-from ktui.widgets.text.cells import Line, TextRun, Tone, plain
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 @method_aliases(begin="set_subject")
-class TabbedView(View):
+class TabbedView(TableScreen):
     """A view of one resource, with a summary at the top and a table for each tab below it."""
 
     def __init__(
@@ -34,7 +34,6 @@ class TabbedView(View):
         """The name of the resource being shown."""
         self.tables = tables
         self.tab = next(iter(tables))
-        self.name_filter = NameFilter()
         self._facts = LinesPanel(wrap=wraps_facts, classes="facts")
         self._tab_line = StatusLine(classes="tabs")
 
@@ -46,10 +45,15 @@ class TabbedView(View):
         """Return the table of the active tab."""
         return self.tables[self.tab]
 
+    @property
+    def active_table(self) -> BigTable:
+        return self.table
+
     def set_subject(self, subject: str) -> None:
         """Switch to another resource, and reset the active tab, the filter and all tables."""
         self.subject, self.tab, self.name_filter = subject, next(iter(self.tables)), NameFilter()
         for table in self.tables.values():
+            table.marks = frozenset()
             table.show(EMPTY_MODEL)
             table.move_to_index(0)
 
@@ -63,6 +67,7 @@ class TabbedView(View):
 
     def update_view(self) -> None:
         """Refresh the parts common to all tabs. Subclasses fill the active table before calling this."""
+        self._end_used_marks()
         self.table.empty_text = self.replace_if_paused(self.table.empty_text)
         super().update_view()
 
@@ -96,17 +101,9 @@ class TabbedView(View):
             tabs = list(self.tables)
             self.go_to_tab(tabs[(tabs.index(self.tab) + 1) % len(tabs)])
 
-    def filter_remark(self) -> Line:
-        """Return the title-line note that describes the name filter."""
-        return self.name_filter.remark
-
-    @property
-    def filter_text(self) -> str:
-        return self.name_filter.text
-
-    def set_filter(self, text: str) -> None:
-        self.name_filter = NameFilter(text)
-        self.update_view()
+    def export_table(self, name: str, file_format: str) -> bool:
+        """Start writing the active tab to a file that is named after the resource and the tab."""
+        return super().export_table(f"{self.subject}-{self.tab}", file_format)
 
     @on(BigTable.Highlighted)
     def _handle_row_highlighted(self, event: BigTable.Highlighted) -> None:
@@ -116,6 +113,4 @@ class TabbedView(View):
 
     def clipboard_text(self) -> str | None:
         """Return the selected row as tab-separated text, or the resource's name if no row is selected."""
-        if self.table.cursor_key is None:
-            return safe(self.subject)
-        return "\t".join(plain(cell).strip() for cell in self.table.model.row(self.table.cursor_index).cells)
+        return super().clipboard_text() or safe(self.subject)

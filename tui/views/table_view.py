@@ -9,6 +9,7 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.aliases import method_aliases
+from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.cells.rates import IN_TABLES, SparkWidths
 from ktui.tui.console.state import ConsoleState
@@ -17,10 +18,10 @@ from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from ktui.tui.views.messages import OthersInSight
-from ktui.tui.views.view import View
+from ktui.tui.views.table_screen import TableScreen
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, plain
+from ktui.widgets.text.cells import ColumnSpec
 
 MAX_ROW_AGE_S = 10.0
 """The interval at which rows are rebuilt even if nothing changed, so that idle topics' sparklines fill up."""
@@ -29,7 +30,7 @@ MAX_ROW_AGE_S = 10.0
 @method_aliases(
     rows_tell_time="has_time_dependent_rows", shown_marks="effective_marks", shown_sort="effective_sort"
 )
-class TableView(View):
+class TableView(TableScreen):
     """A view of one large table with sorting, filtering and row marking.
 
     Subclasses implement `build`, which runs incrementally whenever the cluster state changes. The cursor stays
@@ -38,10 +39,14 @@ class TableView(View):
 
     COLUMNS: ClassVar[tuple[ColumnSpec, ...]]
     SORTS: ClassVar[tuple[str, ...]] = ()
-    """The keys of the sortable columns. The first is the initial sort column."""
+    """The keys of the columns that `build` sorts by itself, according to `sort`. The first is the initial one.
+
+    All other columns are sorted by the values of their cells.
+    """
     GREATEST_FIRST: ClassVar[frozenset[str]] = frozenset()
-    """The columns that sort in descending order by default."""
+    """The columns of `SORTS` that sort in descending order by default."""
     HAS_FILTER: ClassVar[bool] = True
+    """Whether `build` applies `name_filter` itself. Otherwise, the filter is matched against every cell."""
     CAN_MARK: ClassVar[bool] = False
     """Whether rows can be marked, so that a change applies to all marked rows."""
     SPARKS: ClassVar[SparkWidths] = IN_TABLES
@@ -49,16 +54,24 @@ class TableView(View):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self.sort: tuple[str, bool] = (self.SORTS[0] if self.SORTS else "", False)
-        self.name_filter = NameFilter()
-        self.marks: frozenset[Hashable] = frozenset()
-        """The keys of the marked rows, including rows that are not visible."""
-        self.table = BigTable(self.COLUMNS, sort=self.effective_sort)
+        """The column of `SORTS` that `build` sorts by, and whether its default direction is reversed."""
+        self.table = BigTable(self.COLUMNS)
         self.table.can_mark = self.CAN_MARK
-        self.rebuild: IncrementalRebuilder[RowModel] = IncrementalRebuilder(self, self.build, self.show_model)
+        self.rebuild: IncrementalRebuilder[RowModel] = IncrementalRebuilder(
+            self, self._build_arranged, self.show_model
+        )
         self._built_from = (state.rates, state.groups)
         self._built_at = -MAX_ROW_AGE_S
-        self._changes_done = state.changes_done
         self._has_new_filter = False
+        self._displayed_filter = ""
+        """The filter that the displayed rows reflect. It lags behind `name_filter` while they are being rebuilt."""
+
+    @property
+    def active_table(self) -> BigTable:
+        return self.table
+
+    def table_columns(self) -> Sequence[ColumnSpec]:
+        return self.columns(self.spark_width)
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         """Return the columns for a given sparkline width. The width never affects their number or order."""
@@ -87,11 +100,18 @@ class TableView(View):
         """Build the row model for the current state, filter and sort order, yielding to the event loop."""
         raise NotImplementedError
 
+    def _build_arranged(self) -> Steps[RowModel]:
+        """Build the row model and have it arranged, so that `show_model` finds the table up to date."""
+        model = yield from self.build()
+        yield from self.arranger.arrange(model)
+        return model
+
     def show_model(self, model: RowModel) -> None:
         """Display a newly built row model. After a filter change, move the cursor to an exact match if there is one."""
         self.table.empty_text = self.replace_if_paused(self.empty_text(model))
         previous_key = self.table.cursor_key
         self.table.show(model)
+        self._displayed_filter = self.name_filter.text
         if self._has_new_filter:
             self._has_new_filter = False
             # If the user typed a full name, prefer that row to rows that only contain the name.
@@ -145,17 +165,18 @@ class TableView(View):
         super().update_view()
         self.rebuild.request(from_start=True)
 
+    def redraw_rows(self) -> None:
+        self.rebuild_from_start()
+
     def show_location(self, place: Location) -> None:
         """Fit the columns to the terminal and show the view at the given location."""
         self._fit_columns()
         super().show_location(place)
-        self.table.sort = self.effective_sort
 
     # Filtering and sorting
 
-    @property
-    def filter_text(self) -> str:
-        return self.name_filter.text
+    def row_filter(self) -> NameFilter | None:
+        return None if self.HAS_FILTER else self.name_filter
 
     def set_filter(self, text: str) -> None:
         if text != self.name_filter.text:
@@ -163,111 +184,64 @@ class TableView(View):
             self._has_new_filter = not self.name_filter.is_empty
             self.rebuild_from_start()
 
+    def sort_by(self, column: str, is_descending: bool) -> None:
+        if column in self.SORTS:
+            self.set_sort(column, is_descending != (column in self.GREATEST_FIRST))
+        else:
+            super().sort_by(column, is_descending)
+
     def set_sort(self, column: str, is_descending: bool) -> None:
-        """Sort by a column and rebuild the rows. `is_descending` reverses the column's default direction."""
+        """Sort by a column of `SORTS` and rebuild the rows. `is_descending` reverses its default direction."""
         self.sort = (column, is_descending)
-        self.table.sort = self.effective_sort
-        self.rebuild_from_start()
+        self._set_cell_sort(None)
 
     @property
     def effective_sort(self) -> tuple[str, bool] | None:
-        """Return the sort column and whether the order is descending, or None if the table is not sortable."""
+        """Return the sort column and whether the order is descending, or None for the view's default order."""
         column, is_reversed = self.sort
-        return (column, is_reversed != (column in self.GREATEST_FIRST)) if self.SORTS else None
+        own = (column, is_reversed != (column in self.GREATEST_FIRST)) if self.SORTS else None
+        return super().effective_sort or own
 
-    @on(BigTable.HeaderClicked)
-    def _sort_by_column(self, event: BigTable.HeaderClicked) -> None:
-        """Sort by the clicked column, or reverse the order if it is already the sort column."""
-        event.stop()
-        if event.column in self.SORTS:
-            self.set_sort(event.column, event.column == self.sort[0] and not self.sort[1])
+    @property
+    def has_default_order(self) -> bool:
+        return not self.SORTS
 
-    def sort_remark(self) -> Line:
-        """Return the title-line note that shows the sort column and direction."""
-        if self.effective_sort is None:
-            return ()
-        column, is_descending = self.effective_sort
-        title = next((spec.title for spec in self.COLUMNS if spec.key == column), column).strip().lower()
-        return (TextRun(f"sort: {title} {'↓' if is_descending else '↑'}", Tone.MUTED),)
+    def starts_descending(self, column: ColumnSpec) -> bool:
+        return (
+            column.key in self.GREATEST_FIRST
+            if column.key in self.SORTS
+            else super().starts_descending(column)
+        )
 
-    def mark_remark(self) -> Line:
-        """Return the title-line note that counts the marked rows and the marked rows that are hidden."""
-        if hidden := len(self.marks) - len(self.effective_marks):
-            return (TextRun(f"{len(self.effective_marks):,} marked, {hidden:,} hidden", Tone.WARN),)
-        return (TextRun(f"{len(self.marks):,} marked", Tone.ACCENT),) if self.marks else ()
+    # Marks
 
     @property
     def effective_marks(self) -> frozenset[Hashable]:
         """Return the marks that a change applies to, which excludes rows hidden by a filter or a key such as `z`."""
-        if not self.HAS_FILTER:
-            return self.marks
-        listed = (key for key in self.marks if self.table.model.index_of(key) is not None)
-        matches = self.name_filter.matches  # The rows may still reflect the previous filter.
+        listed = super().effective_marks
+        if self._displayed_filter == self.name_filter.text:
+            return listed
+        matches = self.name_filter.matches
         return frozenset(key for key in listed if matches(str(key[0] if isinstance(key, tuple) else key)))
 
-    def remarks(self) -> Sequence[Line]:
-        """Return the title-line notes about marks and sort order."""
-        return tuple(filter(None, (self.mark_remark(), self.sort_remark())))
-
-    def filter_remark(self) -> Line:
-        """Return the title-line note that describes the name filter."""
-        return self.name_filter.remark
-
-    # Marks
-
-    @on(BigTable.MarkToggled)
-    def _toggle_mark(self, event: BigTable.MarkToggled) -> None:
-        """Mark or unmark a row, if the view supports marks."""
-        event.stop()
-        if self.CAN_MARK:
-            self._end_used_marks()
-            self.set_marks(self.marks ^ {event.key})
-
-    def _end_used_marks(self) -> None:
-        """Clear the marks if a change has been applied since they were set."""
-        if self._changes_done != self.state.changes_done:
-            self._changes_done, self.marks = self.state.changes_done, frozenset()
-
     def _is_mark_valid(self, marked: Hashable) -> bool:
-        """Return whether a marked topic or partition still exists in the cluster."""
-        name, index = marked if isinstance(marked, tuple) else (marked, 0)
-        topic = self.state.newest.topics.get(name)
-        return topic is not None and index < topic.partition_count
+        """Return whether a marked row may still exist, because it is listed or a filter could be hiding it."""
+        return bool(self._displayed_filter) or self.table.model.index_of(marked) is not None
 
-    def set_marks(self, marks: frozenset[Hashable]) -> None:
-        if marks != self.marks:
-            self.marks = marks
-            self.update_view()
+    def _mark_all(self) -> None:
+        """Mark every listed row. Raises `CommandError` while the rows still reflect an earlier filter."""
+        if self._displayed_filter != self.name_filter.text:
+            raise CommandError("Nothing was marked, because the list is still being filtered. Try again.")
+        super()._mark_all()
 
     # Commands
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the names of the copy, history, filter, mark and sort commands that currently apply."""
-        offered = {"copy"} if self.table.cursor_key is not None else set()
+        """Return the names of the copy, history and filter commands that currently apply."""
+        offered = {"filter", "copy"} if self.table.cursor_key is not None else {"filter"}
         if self.history_location() is not None:
             offered.add("history")
-        if self.HAS_FILTER:
-            offered.add("filter")
-        if self.CAN_MARK and self.table.cursor_key is not None:
-            offered.add("mark")
-        if self.marks:
-            offered.add("unmark")
-        if len(self.SORTS) > 1:
-            offered |= {"sort", "reverse"}
         return frozenset(offered)
-
-    def run_command(self, name: str) -> None:
-        """Handle the `mark`, `unmark`, `sort` and `reverse` commands."""
-        match name:
-            case "mark":
-                self.table.action_mark()
-            case "unmark":
-                self.set_marks(frozenset())
-            case "sort":
-                column = self.SORTS[(self.SORTS.index(self.sort[0]) + 1) % len(self.SORTS)]
-                self.set_sort(column, False)
-            case "reverse":
-                self.set_sort(self.sort[0], not self.sort[1])
 
     @on(BigTable.Highlighted)
     def _handle_cursor_move(self, event: BigTable.Highlighted) -> None:
@@ -275,10 +249,3 @@ class TableView(View):
         event.stop()
         super().update_view()
         self.post_message(OthersInSight())
-
-    def clipboard_text(self) -> str | None:
-        """Return the selected row as tab-separated text, or None if no row is selected."""
-        if self.table.cursor_key is None:
-            return None
-        row = self.table.model.row(self.table.cursor_index)
-        return "\t".join(plain(cell).strip() for cell in row.cells)

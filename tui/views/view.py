@@ -23,7 +23,7 @@ from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
-from ktui.tui.actions.selection import Selection
+from ktui.tui.actions.selection import Resource, Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.formats import age
 from ktui.tui.text.read_failures import DEFAULT_FAILURE_LINES, read_failure_lines
@@ -35,7 +35,7 @@ from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.output.ordered_keys import OrderedKeysApp
-from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, cut_start
 
 MAX_BREADCRUMBS: Final = 4
@@ -125,7 +125,7 @@ class View(Vertical):
         """
         self.show_title()
         self.show_faults()
-        offers = self.offered_commands(), self.priority_keys()
+        offers = self.all_commands(), self.priority_keys()
         if offers != self._last_commands:
             self._last_commands = offers
             self.post_message(OffersChanged())
@@ -166,6 +166,35 @@ class View(Vertical):
         if self.state.is_paused and text.endswith("…"):
             return f"The console is paused. Press {self.state.key('pause')} to resume."
         return text
+
+    def all_commands(self) -> frozenset[str]:
+        """Return the names of the view's own commands and of the commands that every table has."""
+        return self.offered_commands() | self.table_commands()
+
+    # Hooks for `TableScreen`
+
+    def table_commands(self) -> frozenset[str]:
+        """Return the names of the sort and mark commands that currently apply."""
+        return frozenset()
+
+    def run_table_command(self, name: str, argument: str = "") -> None:
+        """Run one of the commands that `table_commands` returns."""
+
+    def sortable_columns(self) -> Sequence[ColumnSpec]:
+        """Return the columns that `:sort` accepts."""
+        return ()
+
+    def marked_resources(self) -> tuple[Resource, ...]:
+        """Return the marked groups, connectors or other resources that have a type of their own."""
+        return ()
+
+    def export_table(self, name: str, file_format: str) -> bool:
+        """Start writing the table to a file named after `name`, and return whether there is a table with rows."""
+        return False
+
+    def why_unavailable(self, command: str) -> str | None:
+        """Explain why a command does not apply right now, or return None for the general message."""
+        return None
 
     # Hooks for subclasses
 

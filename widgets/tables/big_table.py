@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from dataclasses import replace
 from typing import ClassVar
 
 from textual import events
@@ -14,7 +15,7 @@ from textual.strip import Strip
 
 from ktui.frozen import frozen
 from ktui.widgets.tables.regions import line_regions
-from ktui.widgets.tables.rows import EMPTY_MODEL, Row, RowModel
+from ktui.widgets.tables.rows import EMPTY_MODEL, OrderedRows, Row, RowModel
 from ktui.widgets.tables.table_painter import TablePainter
 from ktui.widgets.text.cells import ColumnSpec
 from ktui.widgets.text.tones import ToneStyles, tone_css
@@ -46,7 +47,8 @@ class _Anchor:
 class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     """A virtualised table that displays a `RowModel` of any size.
 
-    The cursor follows its row's key across updates, and only changed lines are repainted.
+    The cursor follows its row's key across updates, and only changed lines are repainted. An `arranger` may
+    sort and filter the model. An index then still refers to the model, and a position to the listed rows.
     """
 
     ALLOW_SELECT = False
@@ -124,7 +126,16 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._follow_top = follow_top
         self.can_mark = False
         """Whether the owner displays marks. Only then does marking a row advance the cursor."""
+        self.arranger: Callable[[RowModel], None] | None = None
+        """The function that receives each new model, and passes its sorted and filtered rows to `show_arranged`."""
         self._model: RowModel = EMPTY_MODEL
+        """The rows as they are listed."""
+        self._marks: frozenset[Hashable] = frozenset()
+        self._stays_on_top = False
+        self._rows: dict[int, Row] = {}
+        """The rows that have been read from the model, by position."""
+        self._distinguished: tuple[range, int] | None = None
+        """The positions and the width for which the truncated names were last compared."""
         self._key: Hashable | None = None
         self._index = -1
         self._highlighted_key: Hashable | None = None
@@ -141,11 +152,18 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
 
     @property
     def model(self) -> RowModel:
+        return self._model.source if isinstance(self._model, OrderedRows) else self._model
+
+    @property
+    def listed_rows(self) -> RowModel:
+        """Return the rows as they are listed, after the arranger has sorted and filtered them."""
         return self._model
 
     @property
     def cursor_index(self) -> int:
-        """Return the index of the row under the cursor, or -1 if the table is empty."""
+        """Return the model's index of the row under the cursor, or -1 if the table is empty."""
+        if isinstance(self._model, OrderedRows) and self._index >= 0:
+            return self._model.indexes[self._index]
         return self._index
 
     @property
@@ -154,8 +172,27 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         return self._key if self._index >= 0 else None
 
     @property
-    def visible_rows(self) -> range:
-        """Return the indexes of the rows in the viewport."""
+    def visible_rows(self) -> Sequence[int]:
+        """Return the model's indexes of the rows in the viewport."""
+        positions = self._visible_positions
+        if isinstance(self._model, OrderedRows):
+            return self._model.indexes[positions.start : positions.stop]
+        return positions
+
+    @property
+    def marks(self) -> frozenset[Hashable]:
+        """Return the keys of the marked rows, including rows that are not listed."""
+        return self._marks
+
+    @marks.setter
+    def marks(self, marks: frozenset[Hashable]) -> None:
+        if marks != self._marks:
+            self._marks = marks
+            self._forget_rows()
+            self._repaint_changed()
+
+    @property
+    def _visible_positions(self) -> range:
         top = self.scroll_offset.y
         return range(top, min(self._model.count, top + self._body_height))
 
@@ -198,9 +235,17 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
 
         Only the rows that changed are repainted.
         """
+        (self.arranger or self.show_arranged)(model)
+
+    def stay_on_top(self) -> None:
+        """Keep a cursor that is on the first row there when the next model is shown, instead of following its row."""
+        self._stays_on_top = True
+
+    def show_arranged(self, model: RowModel) -> None:
+        """Display rows as they are, without passing them to the arranger."""
         anchor = self._scroll_anchor()
         self._model = model
-        self._row_cache.clear()
+        self._forget_rows()
         self._restore_cursor()
         self._is_repaint_deferred = True
         if self.virtual_size.height != model.count + HEADER_HEIGHT:
@@ -219,7 +264,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         return index is not None
 
     def move_to_index(self, index: int) -> None:
-        """Move the cursor to a row index, clamped to the table, and scroll it into view."""
+        """Move the cursor to a position among the listed rows, clamped to the table, and scroll it into view."""
         count = self._model.count
         if not count:
             return
@@ -251,7 +296,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         With `follow_top`, a cursor on the first row stays there.
         """
         count = self._model.count
-        stays_on_top = self._follow_top and self._index <= 0
+        stays_on_top = (self._follow_top or self._stays_on_top) and self._index <= 0
+        self._stays_on_top = False
         found = None if self._key is None or stays_on_top else self._model.index_of(self._key)
         if found is not None:
             self._index = found
@@ -266,7 +312,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         visible row.
         """
         top = self.scroll_offset.y
-        if self._key is not None and self._index in self.visible_rows:
+        if self._key is not None and self._index in self._visible_positions:
             return _Anchor(self._key, self._index - top, is_cursor=True)
         first = self._painted.get(HEADER_HEIGHT)
         return _Anchor(first.row.key, 0, is_cursor=False) if first and first.row else None
@@ -295,7 +341,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Post `Highlighted` if the cursor's key has changed since it was last posted."""
         if self.cursor_key != self._highlighted_key:
             self._highlighted_key = self.cursor_key
-            self.post_message(self.Highlighted(self, self.cursor_key, index=self._index))
+            self.post_message(self.Highlighted(self, self.cursor_key, index=self.cursor_index))
 
     def on_resize(self) -> None:
         """Keep a visible cursor in view when the table gets shorter."""
@@ -324,6 +370,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._invalidate_if_resized(self._content_size.width)
         painted = self._painted.get(y)
         if painted is None:
+            self._distinguish_names()
             painted = self._painted[y] = self._paint(y, None)
         return painted.strip
 
@@ -337,8 +384,33 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._painted.clear()
         self._row_cache.clear()
 
+    def _forget_rows(self) -> None:
+        """Discard everything that was derived from the model's rows and the marks."""
+        self._rows.clear()
+        self._row_cache.clear()
+        self._distinguished = None
+
+    def _row_at(self, position: int) -> Row:
+        """Return the row at a position with its mark, reading it from the model only once."""
+        row = self._rows.get(position)
+        if row is None:
+            if len(self._rows) >= MAX_CACHED_ROWS:
+                self._rows.clear()
+            row = self._model.row(position)
+            row = self._rows[position] = replace(row, marked=True) if row.key in self._marks else row
+        return row
+
+    def _distinguish_names(self) -> None:
+        """Make sure that no two visible names look the same, and repaint the table if that changes any of them."""
+        positions, width = self._visible_positions, self._painted_width
+        if (positions, width) != self._distinguished:
+            if self._painter.distinguish_names([self._row_at(position) for position in positions], width):
+                self._repaint_all()
+            self._distinguished = (positions, width)
+
     def _repaint_all(self) -> None:
         """Clear the line caches and refresh the whole table."""
+        self._distinguished = None
         self._clear_line_caches()
         self.refresh()
 
@@ -346,6 +418,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Render the given screen lines (all by default) and refresh those that changed."""
         width, height = self._content_size
         self._invalidate_if_resized(width)
+        self._distinguish_names()
         if lines is None:  # Drop lines below the viewport: they would be stale if the table grew again.
             self._painted = {y: painted for y, painted in self._painted.items() if y < height}
         changed: list[int] = []
@@ -371,7 +444,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         cursor, cached = index == self._index, self._row_cache.get(index)
         if cached and cached.cursor == cursor:
             return cached
-        row = cached.row if cached and cached.row else self._model.row(index)
+        row = self._row_at(index)
         is_unchanged = old and old.row == row and old.cursor == cursor
         new = (
             old
@@ -410,7 +483,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     def action_select(self) -> None:
         """Post `Selected` for the row under the cursor."""
         if self._index >= 0:
-            self.post_message(self.Selected(self, self._key, index=self._index))
+            self.post_message(self.Selected(self, self._key, index=self.cursor_index))
 
     def action_mark(self) -> None:
         """Post `MarkToggled` for the row under the cursor, and move down if marking is enabled."""

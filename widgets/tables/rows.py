@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from typing import Protocol
 
 from ktui.frozen import frozen
@@ -54,6 +54,30 @@ class TupleModel:
     def index_of(self, key: Hashable) -> int | None:
         """Return the index of the row with this key, or None if there is none."""
         return self._index.get(key)
+
+
+class OrderedRows:
+    """A row model that lists some or all rows of another model in a different order.
+
+    `indexes` holds the source index of each listed row, and `positions` is its inverse.
+    """
+
+    def __init__(self, source: RowModel, indexes: Sequence[int], positions: Mapping[int, int]) -> None:
+        self.source = source
+        self.indexes = indexes
+        self._positions = positions
+
+    @property
+    def count(self) -> int:
+        return len(self.indexes)
+
+    def row(self, index: int) -> Row:
+        return self.source.row(self.indexes[index])
+
+    def index_of(self, key: Hashable) -> int | None:
+        """Return the position of the row with this key, or None if it is not listed."""
+        index = self.source.index_of(key)
+        return None if index is None else self._positions.get(index)
 
 
 EMPTY_MODEL: RowModel = TupleModel(())

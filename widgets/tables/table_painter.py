@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from rich.style import Style
 from textual.strip import Strip
 
 from ktui.aliases import method_aliases
 from ktui.widgets.tables.columns import GAP, PlacedColumn, lay_out
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
+from ktui.widgets.tables.table_lines import GUTTER, NO_CLIPPED_NAMES, clip_lookalikes, header_line, row_runs
 from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone, line
 from ktui.widgets.text.painting import build_strip, line_strip
 from ktui.widgets.text.tones import ToneStyles
@@ -23,6 +25,7 @@ class TablePainter:
         self.columns = columns
         self._placed: tuple[PlacedColumn, ...] = ()
         self._width = -1
+        self._clipped = NO_CLIPPED_NAMES
 
     def use_columns(self, columns: tuple[ColumnSpec, ...]) -> None:
         """Replace the columns and invalidate the cached layout."""
@@ -35,6 +38,11 @@ class TablePainter:
             self._width = width
             self._placed = lay_out(self.columns, width - GUTTER)
         return self._placed
+
+    def distinguish_names(self, rows: Sequence[Row], width: int) -> bool:
+        """Truncate the names in these rows so that no two look the same, and return whether any text changes."""
+        before, self._clipped = self._clipped, clip_lookalikes(rows, self.column_layout(width))
+        return before != self._clipped
 
     def column_at(self, x: int, width: int) -> str | None:
         """Return the key of the column at cell `x`, or None if there is none."""
@@ -59,5 +67,5 @@ class TablePainter:
             shown = row.tone if tone is Tone.NORMAL else tone
             return self._styles.selected(shown) if cursor else self._styles[shown]
 
-        runs = row_runs(row, self.column_layout(width), width, is_selected=cursor)
+        runs = row_runs(row, self.column_layout(width), width, is_selected=cursor, clipped=self._clipped)
         return build_strip(((run.text, style(run.tone)) for run in runs), width)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import KW_ONLY
+from dataclasses import KW_ONLY, field
 from enum import StrEnum
 from typing import Final
 
@@ -11,6 +11,9 @@ from ktui.frozen import frozen
 
 SELECTED_MARK: Final = "▌"
 """The marker at the left of the selected row."""
+
+NO_VALUE: Final = object()
+"""The `value` of a text run that stands for nothing more than its text."""
 
 
 class Tone(StrEnum):
@@ -57,6 +60,8 @@ class TextRun:
     tone: Tone = Tone.NORMAL
     is_spare: bool = False
     """Whether to omit the run entirely, instead of truncating it, if it does not fit."""
+    value: object = field(default=NO_VALUE, compare=False, repr=False)
+    """The exact value that the text rounds or abbreviates, or None if it is unknown. Tables sort and export it."""
 
 
 Line = tuple[TextRun, ...]
@@ -85,6 +90,19 @@ class ColumnSpec:
     rank: int = 0
     leaves: int = 0
     holds_names: bool = False
+    holds_status: bool = False
+    """Whether the column sorts by the severity of its tone before its text."""
+    is_sortable: bool = True
+    label: str = ""
+    """The column's name in messages and exports, if neither its title nor its key is suitable."""
+    unit: str = ""
+    """The unit of the exact values, such as `bytes`, if the name does not imply it."""
+
+    @property
+    def name(self) -> str:
+        """Return the column's name in lower case. An abbreviated title, such as `PART`, is spelled out by the key."""
+        title = self.title.strip().lower()
+        return self.label or (self.key if self.key.startswith(title) else title)
 
     @property
     def narrowest_width(self) -> int:

@@ -23,7 +23,7 @@ from ktui.adapters.rates.sampling.offsets_channel import (
 from ktui.adapters.rates.sampling.offsets_requests import build_offset_requests
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from ktui.adapters.rates.sleep import SleepDetector
-from ktui.adapters.rates.tracker import ENTRY_BYTES
+from ktui.adapters.rates.tracker import ENTRY_BYTES, TOPIC_ENTRIES_BYTES
 
 FIRST_PERIOD_S: Final = 1.0
 PERIOD_S: Final = 2.0
@@ -34,8 +34,6 @@ MIN_BUDGET_SHARE: Final = 0.2
 INITIAL_CYCLES: Final = 2
 INITIAL_BUDGET_FACTOR: Final = 4
 """The budget multiplier for the first two cycles, which discover the active topics."""
-TOPIC_ENTRIES_BYTES: Final = 150
-"""The network overhead of a topic, excluding partitions, with a typical name and up to three leaders."""
 MAX_CACHED_PARTITIONS: Final = 50_000
 """The partition count up to which requests are cached, which takes one or two megabytes."""
 MAX_DIGESTS: Final = 1_000
@@ -100,6 +98,11 @@ class IdleTopicsPoller(Poller):
             rested.clear()
         if self._check_unreachable(snapshot):
             return
+        if (
+            self._rates.borrowed_bytes >= self._allowance_bytes
+        ):  # Skipping a poll repays what other reads used.
+            self._rates.borrowed_bytes -= self._allowance_bytes
+            return
         if len(self._idle_digests) > MAX_DIGESTS:
             self._idle_digests.clear()
         batch = await self._next_batch(snapshot.topics)
@@ -144,10 +147,14 @@ class IdleTopicsPoller(Poller):
         """Return the number of bytes of network traffic that the next poll may use."""
         if not self._is_steady:
             return self.state.target.rates_bytes_per_s * FIRST_PERIOD_S * INITIAL_BUDGET_FACTOR
-        budget = self.state.target.rates_bytes_per_s * PERIOD_S
-        remaining = max(budget - self._rates.hot.bytes_per_tick * PERIOD_S, budget * MIN_BUDGET_SHARE)
         cycle_bytes = ENTRY_BYTES * topics.partition_count + TOPIC_ENTRIES_BYTES * len(topics)
-        return min(remaining, cycle_bytes * PERIOD_S / MIN_CYCLE_S)
+        return min(self._allowance_bytes, cycle_bytes * PERIOD_S / MIN_CYCLE_S)
+
+    @property
+    def _allowance_bytes(self) -> float:
+        """Return the part of one period's traffic budget that the hot topics leave over."""
+        budget = self.state.target.rates_bytes_per_s * PERIOD_S
+        return max(budget - self._rates.hot.bytes_per_tick * PERIOD_S, budget * MIN_BUDGET_SHARE)
 
     async def _sample(self, topics: list[Topic], requests: Mapping[int, list[LeaderOffsetsRequest]]) -> None:
         """Request the end offsets of a batch and update the rates. Unchanged responses are not decoded again."""

@@ -61,6 +61,8 @@ class RatesPoller(Poller):
         self.view: RatesSnapshot = EMPTY_RATES
         self.rested: set[str] = set()
         """The topics that are no longer sampled every tick. The idle topics poller drains this set."""
+        self.borrowed_bytes = 0.0
+        """The traffic of other reads that counts against the budget. The idle topics poller makes up for it."""
         self._pinned: Sequence[str] = ()
         self._on_view = on_view
         self._on_stale_leaders = on_stale_leaders

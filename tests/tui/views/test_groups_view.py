@@ -116,7 +116,7 @@ async def test_a_filter_and_an_order() -> None:
         await ui.press("escape")
         assert "sort: time lag ↓" in ui.lines[2]
         assert ui.text.index("archiver") < ui.text.index("billing") < ui.text.index("connect-x")
-        await ui.press("s", "s", "s", "s")
+        await ui.command("sort state")
         assert "sort: state" in ui.lines[2]
         assert ui.text.index("archiver") < ui.text.index("billing")
         await ui.press("S")

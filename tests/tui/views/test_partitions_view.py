@@ -34,7 +34,8 @@ async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() ->
         def first() -> list[tuple[str, ...]]:
             return [(*(words := line[3:].split())[:2], words[-2]) for line in ui.lines[4:7]]
 
-        await ui.press("4", "s", "s")
+        await ui.press("4")
+        await ui.command("sort size")
         assert first()[:2] == [("orders", "0", "2.0G"), ("payments", "1", "0")], "those of the leaders"
         assert (first()[2][2], ui.app.pages.view.current_topic()) == ("?", "orders")
         await ui.press("2")
@@ -82,7 +83,8 @@ async def test_a_filter_on_names_and_an_order() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("4", "slash")
         await ui.type("!payments")
-        await ui.press("enter", "s")
+        await ui.press("enter")
+        await ui.command("sort health")
         assert "Partitions  18 of 30" in ui.lines[2]
         assert "sort: health" in ui.lines[2]
         assert ui.lines[4].split()[:2] == ["▌", "orders"]

@@ -117,21 +117,22 @@ async def test_nothing_matches() -> None:
 
 async def test_orders_by_key() -> None:
     async with console(without_broker_2(small())) as ui:
-        await ui.press("3", "i", "s", "s")
+        await ui.press("3", "i")
+        await ui.command("sort health")
         assert "sort: health ↓" in ui.lines[2]
         assert names(ui)[0] == "orders"
-        await ui.press("s")
+        await ui.press("s", "s")
         assert "sort: size ↓" in ui.lines[2]
         assert names(ui) == ["payments", "orders", "audit.log", "invoices", "__consumer_offsets"]
         await ui.press("S")
         assert "sort: size ↑" in ui.lines[2]
-        assert names(ui)[-1] == "payments"
+        assert names(ui)[-2:] == ["payments", "__consumer_offsets"], "an unknown size stays last"
 
 
 async def test_an_order_is_kept_for_a_while_but_not_when_topics_come() -> None:
     before = small()
     async with console(before) as ui:
-        await ui.press("3", "s", "s", "s")
+        await ui.press("3", "s")
         grown = replace(before, sizes=DiskSizes(2, {**before.sizes.by_topic, "audit.log": 900 * GIB}))
         await ui.give(grown)
         assert names(ui)[0] == "payments"
@@ -195,7 +196,7 @@ async def test_many_topics_are_filtered_and_sorted_by_and_by() -> None:
         await ui.press("slash")
         await ui.type("0409")
         await ui.until(lambda: "Topics  117 of 66,667" in ui.lines[2])
-        await ui.press("escape", "s", "s", "s")
+        await ui.press("escape", "s")
         await ui.until(lambda: "the first 10,000 of 66,667 in this order" in ui.lines[2])
 
 
@@ -256,8 +257,9 @@ async def test_marks_that_problems_only_hides_decide_nothing() -> None:
 
 async def test_space_leaves_the_cursor_where_nothing_can_be_marked() -> None:
     async with console(small()) as ui:
-        await ui.press("2", "space")
-        assert ui.app.pages.view.current_selection().values["broker"] == 1
+        await ui.press("9", "space")
+        assert ui.app.pages.view.table.cursor_index == 0
+        await ui.until(lambda: "These rows cannot be marked" in ui.text)
 
 
 async def test_marks_on_the_page_of_a_topic_end_with_a_change() -> None:

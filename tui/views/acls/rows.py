@@ -22,7 +22,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
 ACL_COLUMNS: Final = (
-    ColumnSpec("principal", "PRINCIPAL", 22, min_width=14),
+    ColumnSpec("principal", "PRINCIPAL", 22, min_width=14, holds_names=True),
     ColumnSpec("permission", "TYPE", 6),
     ColumnSpec("operation", "OPERATION", 16, min_width=13),
     ColumnSpec("kind", "RESOURCE", 15, min_width=8),
@@ -48,9 +48,9 @@ _OPERATION_TITLES: Final = {
     AclOperation.ALTER_CONFIGS: "CFG W",
 }
 TOPIC_COLUMNS: Final = (
-    ColumnSpec("principal", "PRINCIPAL", 24, grow=True, min_width=14),
+    ColumnSpec("principal", "PRINCIPAL", 24, grow=True, min_width=14, holds_names=True),
     *(
-        ColumnSpec(operation, _OPERATION_TITLES[operation], 6, Align.RIGHT)
+        ColumnSpec(operation, _OPERATION_TITLES[operation], 6, Align.RIGHT, label=operation.lower())
         for operation in OPERATIONS[ResourceKind.TOPIC]
     ),
 )
@@ -61,23 +61,23 @@ SUPER_USERS_NOTE: Final = "Super users bypass ACLs. Brokers do not report super 
 def acl_rows(entries: Iterable[AclEntry], matches: Callable[[str], bool], column: str) -> list[Row]:
     """Return a row for each ACL whose principal or resource name matches, keyed by the ACL itself.
 
-    The rows are sorted by resource if `column` is "name", and otherwise keep their order.
+    The rows are sorted by resource name if `column` is "name", and otherwise keep their order.
     """
     shown = [entry for entry in entries if matches(entry.principal) or matches(entry.name)]
     if column == "name":
-        shown.sort(key=lambda entry: (entry.kind, entry.name, entry))
+        shown.sort(key=lambda entry: (entry.name, entry.kind, entry))
     return [_acl_row(entry) for entry in shown]
 
 
 def _acl_row(entry: AclEntry) -> Row:
     is_denial = entry.permission == Permission.DENY
     cells = (
-        TextRun(safe(quote_if_padded(entry.principal))),
+        TextRun(safe(quote_if_padded(entry.principal)), value=entry.principal),
         TextRun(safe(entry.permission), Tone.BAD if is_denial else Tone.NORMAL),
         TextRun(safe(entry.operation)),
         TextRun(safe(entry.kind), Tone.MUTED),
         name_cell(entry),
-        TextRun("any" if entry.host == ANY_HOST else safe(entry.host), Tone.MUTED),
+        TextRun("any" if entry.host == ANY_HOST else safe(entry.host), Tone.MUTED, value=entry.host),
     )
     return Row(entry, cells)
 
@@ -88,8 +88,8 @@ def name_cell(entry: AclEntry) -> Line:
         return (TextRun("", Tone.MUTED),)
     text = safe(entry.name_text)
     if entry.pattern == AclPatternType.PREFIXED or entry.name == ANY_NAME:
-        return (TextRun(text.removesuffix("*")), TextRun("*", Tone.ACCENT))
-    return (TextRun(text),)
+        return (TextRun(text.removesuffix("*"), value=entry.name_text), TextRun("*", Tone.ACCENT))
+    return (TextRun(text, value=entry.name_text),)
 
 
 def principals_for_topic(entries: Iterable[AclEntry], topic: str) -> list[str]:
@@ -115,8 +115,8 @@ def topic_rows(
 def _principal_cell(principal: str) -> TextRun:
     """Return the cell for a principal, showing the wildcard as "all other principals"."""
     if principal == ANY_PRINCIPAL:
-        return TextRun("all other principals", Tone.MUTED)
-    return TextRun(safe(quote_if_padded(principal)))
+        return TextRun("all other principals", Tone.MUTED, value=principal)
+    return TextRun(safe(quote_if_padded(principal)), value=principal)
 
 
 def _access_cells(
@@ -129,7 +129,12 @@ def _access_cells(
     by_operation = evaluate_all_operations(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr)
     for verdict in by_operation.values():
         symbol = _DECISION_SYMBOLS[verdict.answer]
-        yield TextRun(f"{symbol.text}*", Tone.WARN) if verdict.elsewhere else symbol
+        if verdict.elsewhere:
+            yield TextRun(
+                f"{symbol.text}*", Tone.WARN, value=f"{verdict.answer.value}, except for some hosts"
+            )
+        else:
+            yield TextRun(symbol.text, symbol.tone, value=verdict.answer.value)
 
 
 def access_explanation_lines(

@@ -11,7 +11,8 @@ from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer, SparkWidths
-from ktui.tui.text.formats import DENIED, UNKNOWN, age, number, percent, signed_percent, size
+from ktui.tui.cells.values import size_cell, time_cell
+from ktui.tui.text.formats import DENIED, UNKNOWN, age, number, percent, signed_percent
 from ktui.tui.text.labels import BROKER_STATE_LABELS, BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, STATE_TONE
 from ktui.tui.text.quorum_lag import has_current_log
 from ktui.tui.text.read_failures import missing_value_text
@@ -38,22 +39,29 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
     `has_counters` adds the outgoing rate and the idle ratio, which only the brokers' own metrics provide.
     """
     metric_columns = (
-        ColumnSpec("bytes-out", "OUT/S", 7, Align.RIGHT, rank=3),
-        ColumnSpec("idle", "IDLE", 5, Align.RIGHT, rank=4),
+        ColumnSpec("bytes-out", "OUT/S", 7, Align.RIGHT, rank=3, label="bytes out/s"),
+        ColumnSpec("idle", "IDLE", 5, Align.RIGHT, rank=4, unit="ratio"),
     )
     return (
         ColumnSpec("id", "ID", 5, Align.RIGHT),
         ColumnSpec("host", "HOST", 22, grow=True, min_width=16),
         ColumnSpec("rack", "RACK", 12, min_width=6, rank=7),
-        ColumnSpec("state", "STATE", 14, min_width=13),
+        ColumnSpec("state", "STATE", 14, min_width=13, holds_status=True),
         ColumnSpec("since", "SINCE", 8, rank=9),
         ColumnSpec("leaders", "LEADERS", leaders_bar_width(spark_width) + 7, Align.RIGHT),
         ColumnSpec("replicas", "REPLICAS", 8, Align.RIGHT, rank=3),
         ColumnSpec("out", "OUT OF SYNC", 11, Align.RIGHT),
-        ColumnSpec("skew", "SKEW", 6, Align.RIGHT, rank=6),
-        ColumnSpec("size", "SIZE", 5, Align.RIGHT, rank=1),
-        ColumnSpec("disk", "DISK", max(len(DENIED), disk_bar_width(spark_width) + 5), Align.RIGHT, rank=1),
-        ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4),
+        ColumnSpec("skew", "SKEW", 6, Align.RIGHT, rank=6, unit="ratio"),
+        ColumnSpec("size", "SIZE", 5, Align.RIGHT, rank=1, unit="bytes"),
+        ColumnSpec(
+            "disk",
+            "DISK",
+            max(len(DENIED), disk_bar_width(spark_width) + 5),
+            Align.RIGHT,
+            rank=1,
+            unit="used ratio",
+        ),
+        ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4, unit="bytes"),
         rates.message_rate_column(spark_width),
         rates.bytes_column(rank=2),
         *(metric_columns if has_counters else ()),
@@ -168,9 +176,10 @@ class _LeaderTotals:
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
         return _LeaderTotals(sum(snapshot.shares[id].leaders for id in up if id in snapshot.shares), len(up))
 
-    def skew(self, led: int) -> str:
+    def skew(self, led: int) -> TextRun:
         """Format the deviation of a broker's leader count from the average as a signed percentage."""
-        return signed_percent(led * self.brokers / self.all - 1) if self.all else "-"
+        ratio = led * self.brokers / self.all - 1 if self.all else None
+        return TextRun("-" if ratio is None else signed_percent(ratio), Tone.MUTED, value=ratio)
 
 
 def _broker_row(
@@ -186,9 +195,9 @@ def _broker_row(
         TextRun(broker_address(broker)),
         TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
         state_cell(broker, now, is_unanswered=snapshot.is_unanswered),
-        TextRun(_format_state_since(broker, times, now), Tone.MUTED),
+        _since_cell(broker, times, now),
         *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
-        TextRun(size(_total_replica_bytes(snapshot, broker))),
+        size_cell(_total_replica_bytes(snapshot, broker)),
         *_disk_cells(snapshot, broker, disk_bar_width(renderer.spark_width)),
         *_rate_cells(broker.id, renderer),
         TextRun(safe(broker.version or UNKNOWN), Tone.MUTED),
@@ -234,7 +243,7 @@ def state_cell(broker: Broker, now: float, *, is_unanswered: bool = False) -> Ce
     # A shutdown takes only seconds, and its label leaves no space for a duration.
     if broker.state in (BrokerState.UP, BrokerState.SHUTTING_DOWN) or broker.since is None:
         return TextRun(label, tone)
-    return TextRun(f"{label} {age(now - broker.since)}", tone)
+    return TextRun(f"{label} {age(now - broker.since)}", tone, value=label)
 
 
 def describe_broker_outage(broker: Broker, times: TimeFormatter, now: float) -> str:
@@ -248,11 +257,11 @@ def describe_broker_outage(broker: Broker, times: TimeFormatter, now: float) -> 
     return f"{verb} {('at' if is_recent else 'on') if is_missing else 'since'} {when}"
 
 
-def _format_state_since(broker: Broker, times: TimeFormatter, now: float) -> str:
+def _since_cell(broker: Broker, times: TimeFormatter, now: float) -> TextRun:
     """Format the time at which a live broker registered, or at which any other broker entered its state."""
-    if broker.state is BrokerState.UP and broker.registered_at is not None:
-        return times.short(broker.registered_at, now)
-    return UNKNOWN if broker.since is None else times.short(broker.since, now)
+    is_registered = broker.state is BrokerState.UP and broker.registered_at is not None
+    at = broker.registered_at if is_registered else broker.since
+    return time_cell(UNKNOWN if at is None else times.short(at, now), at)
 
 
 def _partition_count_cells(
@@ -264,16 +273,16 @@ def _partition_count_cells(
     share = snapshot.shares.get(broker.id, BrokerShare())
     out_of_sync = share.replicas - share.in_sync
     is_up = broker.state is BrokerState.UP
-    skew = leaders.skew(share.leaders) if is_up else "-"
+    skew = leaders.skew(share.leaders) if is_up else TextRun("-", Tone.MUTED)
     leader_share = share.leaders / leaders.all if leaders.all else 0.0
     return (
-        (*share_bar(leader_share, bar_width), TextRun(f"{number(share.leaders):>7}")),
+        (*share_bar(leader_share, bar_width), TextRun(f"{number(share.leaders):>7}", value=share.leaders)),
         TextRun(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
         TextRun(
             number(out_of_sync) if snapshot.knows_replicas else UNKNOWN,
             Tone.WARN if out_of_sync else Tone.MUTED,
         ),
-        TextRun(skew, Tone.MUTED),
+        skew,
     )
 
 
@@ -292,8 +301,8 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tu
         if used >= DISK_USAGE_THRESHOLDS[1]
         else Tone.GOOD
     )
-    cell = (*share_bar(used, bar_width, tone), TextRun(f"{disk.used_percent:>5}"))
-    return cell, TextRun(size(disk.usable), Tone.MUTED)
+    cell = (*share_bar(used, bar_width, tone), TextRun(f"{disk.used_percent:>5}", value=used))
+    return cell, size_cell(disk.usable, Tone.MUTED)
 
 
 def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:
@@ -304,8 +313,8 @@ def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:
     out, idle = renderer.rates.bytes_out_per_s(broker), renderer.rates.handler_idle(broker)
     return (
         *cells,
-        TextRun(size(None if out is None else round(out)), Tone.MUTED),
-        TextRun(UNKNOWN if idle is None else f"{100 * idle:.0f}%", Tone.MUTED),
+        size_cell(None if out is None else round(out), Tone.MUTED),
+        TextRun(UNKNOWN if idle is None else f"{100 * idle:.0f}%", Tone.MUTED, value=idle),
     )
 
 

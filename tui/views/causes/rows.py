@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.groups.causes.finding import Finding, LagCause
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.values import time_cell
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.causes.explanations import TITLES, explain_finding, format_finding_position
 from ktui.tui.views.detailed_table import heading
@@ -15,7 +16,7 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import wrap_line
 
 COLUMNS: Final = (
-    ColumnSpec("cause", "CAUSE", 30, min_width=26),
+    ColumnSpec("cause", "CAUSE", 30, min_width=26, holds_status=True),
     ColumnSpec("where", "LOCATION", 24, grow=True, min_width=16),
     ColumnSpec("since", "SINCE", 8, Align.RIGHT),
 )
@@ -33,7 +34,7 @@ def rows(found: Sequence[Finding], times: TimeFormatter, now: float) -> list[Row
             (
                 TextRun(TITLES[finding.cause], Tone.BAD if finding.cause in _CRITICAL_CAUSES else Tone.WARN),
                 TextRun(format_finding_position(finding)),
-                TextRun("" if finding.since is None else times.short(finding.since, now), Tone.MUTED),
+                time_cell("" if finding.since is None else times.short(finding.since, now), finding.since),
             ),
         )
         for finding in found

@@ -12,6 +12,7 @@ from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTas
 from ktui.adapters.connectors.offsets import SourceOffset
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE
+from ktui.tui.cells.values import text_cell, time_cell
 from ktui.tui.text.connector_events import NO_CAUSE
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
@@ -24,12 +25,12 @@ from ktui.widgets.text.fitting import wrap_line
 
 TASK_COLUMNS: Final = (
     ColumnSpec("task", "TASK", 9),
-    ColumnSpec("state", "STATE", 10),
+    ColumnSpec("state", "STATE", 10, holds_status=True),
     ColumnSpec("since", "SINCE", 8),
     ColumnSpec("worker", "WORKER", 24, min_width=14),
     ColumnSpec("cause", "ERROR", 30, grow=True, min_width=10),
 )
-TRACE_COLUMNS: Final = (ColumnSpec("line", "TRACE", 60, grow=True, min_width=20),)
+TRACE_COLUMNS: Final = (ColumnSpec("line", "TRACE", 60, grow=True, min_width=20, is_sortable=False),)
 TOPIC_COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 36, grow=True, min_width=20, holds_names=True),
     ColumnSpec("use", "USE", 14),
@@ -86,7 +87,7 @@ def _task_row(task: ConnectorTask, times: TimeFormatter, now: float) -> Row:
     cells = (
         TextRun("connector" if task.id == CONNECTOR_ROW_KEY else str(task.id)),
         state_run(task.state),
-        TextRun(UNKNOWN if task.since is None else times.short(task.since, now), Tone.MUTED),
+        time_cell(UNKNOWN if task.since is None else times.short(task.since, now), task.since),
         TextRun(safe(task.worker), Tone.MUTED),
         TextRun(safe(summarize_trace(task.trace) or "")),
     )
@@ -130,7 +131,9 @@ def _partition_count_cell(topics: TopicMap, name: str) -> TextRun:
     """Return a cell with a topic's partition count, or `missing` if the topic does not exist."""
     topic = topics.get(name)
     return (
-        TextRun("missing", Tone.WARN) if topic is None else TextRun(number(topic.partition_count), Tone.MUTED)
+        TextRun("missing", Tone.WARN, value=None)
+        if topic is None
+        else TextRun(number(topic.partition_count), Tone.MUTED)
     )
 
 
@@ -141,7 +144,7 @@ def setting_rows(config: Mapping[str, str | Secret], matches: TextPredicate) -> 
             name,
             (
                 TextRun(safe(name)),
-                TextRun(safe(str(value)), Tone.MUTED if isinstance(value, Secret) else Tone.NORMAL),
+                text_cell(str(value), Tone.MUTED if isinstance(value, Secret) else Tone.NORMAL),
             ),
         )
         for name, value in sorted(config.items())
@@ -152,7 +155,7 @@ def setting_rows(config: Mapping[str, str | Secret], matches: TextPredicate) -> 
 def offset_rows(offsets: Sequence[SourceOffset], matches: TextPredicate) -> list[Row]:
     """Return a row for each source partition that matches, with its offset."""
     return [
-        Row(index, (TextRun(safe(offset.partition_text)), TextRun(safe(offset.offset_text))))
+        Row(index, (text_cell(offset.partition_text), text_cell(offset.offset_text)))
         for index, offset in enumerate(offsets)
         if matches(offset.partition_text)
     ]

@@ -9,6 +9,7 @@ from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
+from ktui.tui.cells.values import text_cell, time_cell
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
@@ -22,7 +23,7 @@ COLUMNS: Final = (
     ColumnSpec("state", "STATE", 14),
     ColumnSpec("since", "SINCE", 8),
     ColumnSpec("tasks", "TASKS", 16, min_width=14),
-    ColumnSpec("behind", "TIME LAG", 9, Align.RIGHT),
+    ColumnSpec("behind", "TIME LAG", 9, Align.RIGHT, unit="s"),
     ColumnSpec("lag", "LAG", 11, Align.RIGHT, min_width=9),
     ColumnSpec("kind", "TYPE", 6, rank=1),
     ColumnSpec("topics", "TOPICS", 24, grow=True, min_width=10, rank=2),
@@ -59,9 +60,9 @@ class ConnectorRows:
         return Row(
             connector.key,
             (
-                TextRun(safe(connector.name)),
+                text_cell(connector.name),
                 state_cell(connector),
-                TextRun(UNKNOWN if since is None else self._times.short(since, self._now), Tone.MUTED),
+                time_cell(UNKNOWN if since is None else self._times.short(since, self._now), since),
                 tasks_cell(connector),
                 *lag_cells(connector, self._groups),
                 TextRun(safe(connector.kind), Tone.MUTED),

@@ -29,6 +29,7 @@ class DeadLetterTopics(TopicsView):
         (("open", "show the topic's dead letters by cause"), ("filter", "filter by name")),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"open": "causes", "filter": "filter", "sort": "sort"}
+    CAN_MARK = False
 
     def _build_predicate(self) -> Callable[[Topic], bool]:
         """Return a predicate that accepts possible dead-letter topics that match the name filter."""
@@ -55,8 +56,8 @@ class DeadLetterTopics(TopicsView):
         return super().empty_text(model)
 
     def offered_commands(self) -> frozenset[str]:
-        """Return only the topic list's commands for opening, filtering, sorting and copying."""
-        return super().offered_commands() & {"open", "filter", "sort", "reverse", "copy"}
+        """Return only the topic list's commands for opening, filtering and copying."""
+        return super().offered_commands() & {"open", "filter", "copy"}
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

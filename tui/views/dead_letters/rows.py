@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.dead_letters.causes import CauseCount, CauseReport, DeadLetterSummary
 from ktui.adapters.dead_letters.letter import MAX_SEND_BACKS, LetterId, SourceLocation, valid_timestamp
+from ktui.tui.cells.values import text_cell, time_cell
 from ktui.tui.text.dead_letters import NO_CAUSE_IN_HEADERS, cause_parts
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
@@ -20,7 +21,7 @@ LETTER_COLUMNS: Final = (
     ColumnSpec("offset", "OFFSET", 10, Align.RIGHT, min_width=7),
     ColumnSpec("key", "KEY", 10, grow=True, min_width=8, max_width=40),
     ColumnSpec("from", "SOURCE", 30, grow=True, min_width=24, max_width=50),
-    ColumnSpec("state", "STATE", 15, grow=True, min_width=15, max_width=40),
+    ColumnSpec("state", "STATE", 15, grow=True, min_width=15, max_width=40, holds_status=True),
 )
 
 
@@ -49,7 +50,7 @@ def cause_row(each: CauseCount, times: TimeFormatter, now: float) -> Row:
         TextRun(safe(each.cause.topic or UNKNOWN)),
         _cause_cell(each),
         *(
-            TextRun(UNKNOWN if at is None else times.short(at / 1000, now))
+            TextRun(UNKNOWN) if at is None else time_cell(times.short(at / 1000, now), at / 1000, Tone.NORMAL)
             for at in (each.first_ms, each.last_ms)
         ),
         TextRun(each.cause.id, Tone.MUTED),
@@ -76,10 +77,12 @@ def letter_row(
     """Return the row for a dead letter, keyed by its ID. `key` is the decoded record key."""
     partition, offset, at = letter.id
     cells = (
-        TextRun(UNKNOWN if valid_timestamp(at) is None else times.exact(at / 1000, now)),
+        TextRun(UNKNOWN)
+        if valid_timestamp(at) is None
+        else time_cell(times.exact(at / 1000, now), at / 1000, Tone.NORMAL),
         TextRun(str(partition)),
         TextRun(number(offset)),
-        TextRun(safe(key)),
+        text_cell(key),
         TextRun(format_origin(letter.origin)),
         _state_cell(letter, sent, sent_to or {}),
     )

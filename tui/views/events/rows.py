@@ -14,6 +14,7 @@ from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import UNCLEAN
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
+from ktui.tui.cells.values import time_cell
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import (
@@ -34,7 +35,7 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),
     ColumnSpec("what", "EVENT", 20, grow=True),
-    ColumnSpec("then", "", 34, grow=True, min_width=16),
+    ColumnSpec("then", "", 34, grow=True, min_width=16, label="detail"),
     ColumnSpec("outcome", "", 12, Align.RIGHT),
 )
 CLOSED, OPEN = "▸", "▾"
@@ -177,7 +178,7 @@ class EventRows:
     def _time_cell(self, at: float, *, is_observed: bool) -> TextRun:
         """Return a time cell, marked as approximate if the event was detected by polling."""
         mark = OBSERVED if is_observed else " "
-        return TextRun(mark + self._time_format.times.exact(at, self._time_format.now), Tone.MUTED)
+        return time_cell(mark + self._time_format.times.exact(at, self._time_format.now), at)
 
 
 def split_event_text(entry: TimelineEntry) -> tuple[str, str]:

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.groups.history.events import GroupEvent, GroupEventKind, group_events, members_at
 from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod
 from ktui.adapters.groups.model import PAST_STEP_S, LagTimeline, Member
+from ktui.tui.cells.values import time_cell
 from ktui.tui.text.formats import UNKNOWN, age, counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
@@ -162,7 +163,7 @@ def event_rows(history: GroupHistory, times: TimeFormatter) -> list[Row]:
         Row(
             (event.at_ms, event.kind, event.generation),
             (
-                TextRun(times.exact(event.at_ms / 1000, now), Tone.MUTED),
+                time_cell(times.exact(event.at_ms / 1000, now), event.at_ms / 1000),
                 member_count_cell(history, event),
                 describe_group_event(event),
             ),

@@ -16,16 +16,17 @@ from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.group_history import rows
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.periodic_reader import PeriodicReader
-from ktui.tui.views.view import View
+from ktui.tui.views.table_screen import TableScreen
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui.widgets.text.cells import Line, TextRun, Tone, plain
+from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -50,7 +51,7 @@ _CHART_HEIGHT_SHARE: Final = 0.35
 _MIN_CHART_HEIGHT: Final = 5
 
 
-class GroupHistoryView(View):
+class GroupHistoryView(TableScreen):
     """A view of one consumer group's history: a summary, a lag chart and a table of rebalances and other events."""
 
     ABOUT = HelpPage(
@@ -89,6 +90,13 @@ class GroupHistoryView(View):
     def content(self) -> Sequence[Widget]:
         return (self._summary_panel, self._chart_panel, self._table)
 
+    @property
+    def active_table(self) -> BigTable:
+        return self._table
+
+    def row_filter(self) -> NameFilter:
+        return self.name_filter
+
     def focus_content(self) -> None:
         self._table.focus()
 
@@ -96,7 +104,7 @@ class GroupHistoryView(View):
         """Show the history of the location's group, discarding the history of any other group."""
         name = str(place.subject)
         if name != self._group:
-            self._group, self._cached_log = name, None
+            self._group, self._cached_log, self.name_filter = name, None, NameFilter()
             self._reader.value = self._reader.error = None
             self._reader.invalidate()
         super().show_location(place)
@@ -175,9 +183,10 @@ class GroupHistoryView(View):
         return (TextRun(safe(self._group), Tone.TITLE), TextRun("  history", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
-        """Return the list of time ranges, with the active one highlighted."""
+        """Return the table's notes and the time ranges, with the active one highlighted."""
         names = enumerate(SPANS)
         return (
+            *super().remarks(),
             tuple(
                 TextRun(f" [{name}]", Tone.ACCENT)
                 if index == self._span
@@ -187,7 +196,7 @@ class GroupHistoryView(View):
         )
 
     def offered_commands(self) -> frozenset[str]:
-        return frozenset({"why-here", "shorter", "longer", "copy"})
+        return frozenset({"why-here", "shorter", "longer", "copy", "filter"})
 
     def run_command(self, name: str) -> None:
         """Handle `shorter` and `longer` by changing the time range and recomputing the history."""
@@ -204,7 +213,4 @@ class GroupHistoryView(View):
 
     def clipboard_text(self) -> str | None:
         """Return the selected row as tab-separated text, or the group's name if no row is selected."""
-        table = self._table
-        if table.cursor_key is None:
-            return safe(self._group)
-        return "\t".join(plain(cell).strip() for cell in table.model.row(table.cursor_index).cells)
+        return super().clipboard_text() or safe(self._group)

@@ -20,6 +20,7 @@ from ktui.tui.cells.lag_cells import (
     time_lag_cell,
     trend_cell,
 )
+from ktui.tui.cells.values import text_cell
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups.notes import RetentionLookup, offset_warnings
@@ -32,19 +33,19 @@ PARTITION_COLUMNS: Final = (
     ColumnSpec("committed", "COMMITTED", 13, Align.RIGHT, min_width=9),
     ColumnSpec("end", "END", 13, Align.RIGHT, min_width=9),
     ColumnSpec("lag", "LAG", 11, Align.RIGHT, min_width=8),
-    ColumnSpec("behind", "TIME LAG", 8, Align.RIGHT),
-    ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, rank=2),
-    ColumnSpec("status", "STATUS", 16, min_width=14),
+    ColumnSpec("behind", "TIME LAG", 8, Align.RIGHT, unit="s"),
+    ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, rank=2, unit="per s"),
+    ColumnSpec("status", "STATUS", 16, min_width=14, holds_status=True),
     ColumnSpec("client", "CLIENT", 20, min_width=10, rank=1),
     ColumnSpec("host", "HOST", 16, min_width=9, rank=3),
 )
 MEMBER_COLUMNS: Final = (
     ColumnSpec("client", "CLIENT", 20, min_width=10),
     ColumnSpec("host", "HOST", 16, min_width=12),
-    ColumnSpec("count", "PARTS", 5, Align.RIGHT),
+    ColumnSpec("count", "PARTS", 5, Align.RIGHT, label="partitions"),
     ColumnSpec("assigned", "ASSIGNED", 24, grow=True, min_width=14),
     ColumnSpec("instance", "INSTANCE", 16, rank=2),
-    ColumnSpec("id", "MEMBER", 46, min_width=16, rank=1),
+    ColumnSpec("id", "MEMBER", 46, min_width=16, rank=1, label="member id"),
 )
 
 
@@ -184,12 +185,12 @@ def _member_row(member: Member) -> Row:
     assigned = member.assigned
     count = UNKNOWN if assigned is None else number(sum(map(len, assigned.values())))
     cells = (
-        TextRun(safe(member.client_id)),
+        text_cell(member.client_id),
         TextRun(safe(member.host), Tone.MUTED),
         TextRun(count),
         TextRun(UNKNOWN if assigned is None else assigned_text(member), Tone.MUTED),
         TextRun(safe(member.instance_id or NONE), Tone.MUTED),
-        TextRun(safe(member.id), Tone.MUTED),
+        text_cell(member.id, Tone.MUTED),
     )
     return Row(member.id, cells)
 

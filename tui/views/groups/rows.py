@@ -38,14 +38,14 @@ def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
     """Return the group table's columns for a sparkline width."""
     return (
         ColumnSpec("name", "GROUP", 28, grow=True, min_width=16, holds_names=True),
-        ColumnSpec("state", "STATE", 19, min_width=14),
-        ColumnSpec("behind", "TIME LAG", 9, Align.RIGHT),
+        ColumnSpec("state", "STATE", 19, min_width=14, holds_status=True),
+        ColumnSpec("behind", "TIME LAG", 9, Align.RIGHT, unit="s"),
         ColumnSpec("lag", "LAG", 12, Align.RIGHT, min_width=9),
-        ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8),
-        ColumnSpec("past", "LAG 10 MIN", spark_width),
-        ColumnSpec("reads", "CONSUMED", 8, Align.RIGHT, rank=3),
-        ColumnSpec("written", "PRODUCED", 8, Align.RIGHT, rank=3),
-        ColumnSpec("left", "CATCH-UP", 8, Align.RIGHT, rank=2),
+        ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, unit="per s"),
+        ColumnSpec("past", "LAG 10 MIN", spark_width, label="peak lag"),
+        ColumnSpec("reads", "CONSUMED", 8, Align.RIGHT, rank=3, unit="per s"),
+        ColumnSpec("written", "PRODUCED", 8, Align.RIGHT, rank=3, unit="per s"),
+        ColumnSpec("left", "CATCH-UP", 8, Align.RIGHT, rank=2, unit="s"),
         ColumnSpec("members", "MEMBERS", 7, Align.RIGHT, rank=1),
         ColumnSpec("type", "TYPE", 9, rank=4, leaves=12),
         ColumnSpec("coordinator", "COORD", 5, Align.RIGHT, rank=5),
@@ -54,7 +54,7 @@ def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
 
 SPARKS: Final = SparkWidths(10, 12, 24)
 COLUMNS: Final = columns(SPARKS.narrow)
-SORTS: Final = ("behind", "lag", "trend", "name", "state", "type")
+SORTS: Final = ("behind", "lag", "trend", "name", "type")
 GREATEST_FIRST: Final = frozenset({"behind", "lag", "trend"})
 MAX_PREFETCHED_GROUPS: Final = 200
 """The largest list for which all unloaded groups are requested at once. Longer lists load only visible groups."""
@@ -98,7 +98,7 @@ def group_row(group: GroupListing, detail: GroupDetail | None, view: GroupsSnaps
     is_stale = view.is_stale(group)
     lag = None if detail is None or not detail.parts else detail.lag
     cells = (
-        TextRun(safe(quote_if_padded(group.name)), Tone.MUTED if is_stale else Tone.NORMAL),
+        TextRun(safe(quote_if_padded(group.name)), Tone.MUTED if is_stale else Tone.NORMAL, value=group.name),
         TextRun("unknown", Tone.WARN) if is_stale else group_status_cell(group, detail),
         time_lag_cell(detail),
         lag_cell(detail),

@@ -20,7 +20,7 @@ from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 COLUMNS: Final = (
     ColumnSpec("node", "NODE", 7),
     ColumnSpec("rack", "RACK", 10, min_width=4, rank=4),
-    ColumnSpec("answer", "SAFE?", 9),
+    ColumnSpec("answer", "SAFE?", 9, holds_status=True, label="safe"),
     ColumnSpec("why", "IF STOPPED NOW", 46, grow=True, min_width=36),
     ColumnSpec("down", "OFFLINE", 7, Align.RIGHT, rank=2),
     ColumnSpec("refuses", "UNDER MIN ISR", 13, Align.RIGHT, rank=1),
@@ -95,7 +95,7 @@ def _node_row(
     """Return a node's row with its verdict, the impact of stopping it and its restart stage."""
     broker, tone = result.snapshot.broker(verdict.id), VERDICT_TONES[label]
     cells = (
-        TextRun(f"{verdict.id} {CONTROLLER_SYMBOL if verdict.is_active else ''}".rstrip()),
+        TextRun(f"{verdict.id} {CONTROLLER_SYMBOL if verdict.is_active else ''}".rstrip(), value=verdict.id),
         TextRun(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED),
         TextRun(label, tone),
         TextRun(summarize_stop_impact(verdict), tone if verdict.blocks else Tone.NORMAL),

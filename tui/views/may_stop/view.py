@@ -255,6 +255,11 @@ class MayStopView(DetailedTableView):
         result = self._poller.value
         return result is None or any(verdict.id == marked for verdict in result.verdicts.each.verdicts)
 
+    @property
+    def effective_marks(self) -> frozenset[Hashable]:
+        """Return all marks, because a node that the filter hides is still checked together with the others."""
+        return self.marks
+
     def _end_used_marks(self) -> None:
         """Keep the marks after a change, because here they only select the nodes to check together."""
 

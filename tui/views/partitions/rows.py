@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable
+from collections.abc import Hashable
 from dataclasses import field, replace
 from typing import Final
 
@@ -22,8 +22,8 @@ from ktui.tui.cells.partition_cells import (
     replicas_cell,
 )
 from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.cells.values import size_cell
 from ktui.tui.lists.selection import PartitionIndex
-from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
@@ -42,11 +42,11 @@ def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
         ColumnSpec("leader", "LEADER", 6, Align.RIGHT),
         ColumnSpec("replicas", "REPLICAS", 16, min_width=9),
         ColumnSpec("isr", "ISR", 5, Align.RIGHT),
-        ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=1),
+        ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=1, label="min isr"),
         ColumnSpec("epoch", "EPOCH", 6, Align.RIGHT, rank=1, leaves=min(7, max(0, name_width - 16))),
         rates.message_rate_column(spark_width),
-        ColumnSpec(SIZE, "SIZE", 6, Align.RIGHT, min_width=5),
-        ColumnSpec("health", "HEALTH", 16),
+        ColumnSpec(SIZE, "SIZE", 6, Align.RIGHT, min_width=5, unit="bytes"),
+        ColumnSpec("health", "HEALTH", 16, holds_status=True),
     )
 
 
@@ -70,8 +70,6 @@ class PartitionRowContext:
     changes: RecentChanges = field(default_factory=RecentChanges)
     with_topic: bool = True
     rates: RateRenderer = field(default_factory=RateRenderer)
-    marks: Collection[Hashable] = frozenset()
-    """The keys of the marked rows."""
     sizes: DiskSizes = field(default_factory=DiskSizes)
     broker: int | None = None
     """The broker whose replica sizes are shown, or None to show the size on each leader."""
@@ -120,11 +118,11 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext)
         min_isr_cell(topic),
         epoch_cell(partition),
         look.rates.cell((topic.name, partition.index)),
-        TextRun(size(size_bytes), Tone.NORMAL if size_bytes else Tone.MUTED),
+        size_cell(size_bytes, Tone.NORMAL if size_bytes else Tone.MUTED),
         health_cell(topic, partition),
     )
     symbol = CHANGED_SIGN if changed else ""
     if not look.with_topic:
-        return Row(partition.index, cells, sign=symbol, marked=partition.index in look.marks)
+        return Row(partition.index, cells, sign=symbol)
     key = (topic.name, partition.index)
-    return Row(key, (TextRun(safe(topic.name)), *cells), sign=symbol, marked=key in look.marks)
+    return Row(key, (TextRun(safe(topic.name)), *cells), sign=symbol)

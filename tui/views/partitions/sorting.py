@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import lru_cache
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.tui.lists.ordering import KeyOrder, smallest_entries
+from ktui.adapters.common.steps import ITEMS_PER_STEP
+from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.tui.cells.rates import RATE
+from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
 from ktui.tui.lists.partition_health import out_of_sync_counts, severity_ranks
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
 from ktui.tui.lists.slices import Steps
@@ -19,7 +24,20 @@ PartitionSortKey = Callable[[Topic], Sequence[int]]
 OrderEntry = tuple[int, str, int]
 """A sort value, a topic name and a partition index."""
 
+_RANKED_REPLICAS: Final = 5
+
+
+@lru_cache(maxsize=65_536)
+def _replicas_rank(replica_set: int) -> int:
+    """Return a number that orders interned replica sets by their first few broker IDs."""
+    brokers = (*lookup_replicas(replica_set), *(-1,) * _RANKED_REPLICAS)[:_RANKED_REPLICAS]
+    return sum((broker + 1) << 32 * shift for shift, broker in enumerate(reversed(brokers)))
+
+
 SORTS: Final[dict[str, PartitionSortKey]] = {
+    "partition": lambda topic: range(topic.partition_count),
+    "replicas": lambda topic: [*map(_replicas_rank, column(topic.table, Column.REPLICAS))],
+    "min": lambda topic: [topic.settings.min_isr or 0] * topic.partition_count,
     "health": severity_ranks,
     "leader": lambda topic: column(topic.table, Column.LEADER),
     "isr": lambda topic: [-missing for missing in out_of_sync_counts(topic)],
@@ -30,7 +48,7 @@ SORTS: Final[dict[str, PartitionSortKey]] = {
 Sorting by topic needs no key, because the index is already in that order.
 """
 
-GREATEST_FIRST: Final = frozenset({"health", "epoch", SIZE})
+GREATEST_FIRST: Final = frozenset({"health", "epoch", SIZE, RATE})
 _BATCH_SIZE: Final = 500
 
 
@@ -85,15 +103,46 @@ def size_sort_key(sizes: DiskSizes, broker: int | None) -> PartitionSortKey:
     return key
 
 
+def rate_sort_key(rates: RatesSnapshot) -> PartitionSortKey:
+    """Return a sort key that puts the busiest partitions first, and unknown rates after idle partitions.
+
+    A partition's own rate is kept only while its topic is visible. The others rank by their topic's average,
+    which brings the busy ones into view.
+    """
+
+    def key(topic: Topic) -> Sequence[int]:
+        total = rates.per_s(topic.name)
+        average = 1 if total is None else -round(1_000 * total / max(1, topic.partition_count))
+        if topic.name not in rates.partitions:
+            return [average] * topic.partition_count
+        own = (rates.per_s((topic.name, index)) for index in range(topic.partition_count))
+        return [average if per_s is None else -round(1_000 * per_s) for per_s in own]
+
+    return key
+
+
 def sort_partitions(
-    index: PartitionIndex, topics: TopicMap, order: str | PartitionSortKey, *, is_reversed: bool
+    index: PartitionIndex,
+    topics: TopicMap,
+    order: str | PartitionSortKey,
+    *,
+    is_reversed: bool,
+    limit: int | None = LIMIT,
 ) -> Steps[OrderedPartitions]:
-    """Incrementally sort the partitions of an index by a column of `SORTS` or by a key function."""
+    """Incrementally sort the partitions of an index by a column of `SORTS` or by a key function.
+
+    Only the first `limit` partitions are kept, unless it is None.
+    """
     batches = _sort_entry_batches(
         index, SORTS[order] if isinstance(order, str) else order, -1 if is_reversed else 1
     )
-    found: list[OrderEntry] = yield from smallest_entries(batches)
-    return OrderedPartitions(KeyOrder([(name, number) for _, name, number in found]), topics, topics)
+    found: list[OrderEntry] = yield from smallest_entries(batches, limit)
+    keys: list[TopicPartition] = []
+    while found:  # Entries are released in steps too, because there may be hundreds of thousands.
+        keys += [(name, number) for _, name, number in found[:ITEMS_PER_STEP]]
+        del found[:ITEMS_PER_STEP]
+        yield
+    return OrderedPartitions(KeyOrder(keys), topics, topics)
 
 
 def _sort_entry_batches(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import ClassVar
 
 from textual import on
@@ -14,7 +15,7 @@ from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.cells.partition_cells import BrokerStates
-from ktui.tui.cells.rates import OF_PARTITIONS
+from ktui.tui.cells.rates import OF_PARTITIONS, RATE
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists import partition_filters
 from ktui.tui.lists.cached_order import CachedOrder
@@ -34,6 +35,8 @@ from ktui.tui.views.partitions.rows import SIZE
 from ktui.tui.views.partitions.sorting import (
     GREATEST_FIRST,
     OrderedPartitions,
+    PartitionSortKey,
+    rate_sort_key,
     size_sort_key,
     sort_partitions,
 )
@@ -50,7 +53,7 @@ class PartitionTableView(TableView):
     """The base class for partition tables. Subclasses decide which partitions are listed."""
 
     COLUMNS = partitions.COLUMNS
-    SORTS: ClassVar[tuple[str, ...]] = ("topic", "health", SIZE, "leader", "isr", "epoch")
+    SORTS: ClassVar[tuple[str, ...]] = tuple(column.key for column in partitions.COLUMNS)
     GREATEST_FIRST = GREATEST_FIRST
     SPARKS = OF_PARTITIONS
     CAN_MARK = True
@@ -60,7 +63,6 @@ class PartitionTableView(TableView):
         self._change_marks = ChangeMarks(state.monotonic)
         self._name_selector: TopicSelector | None = None
         self._name_selector_text = ""
-        self._stays_on_top = False
         self._selector: PartitionSelector | None = None
         self._selector_key: Hashable = None
         self._order: CachedOrder[OrderedPartitions] = CachedOrder(state.monotonic)
@@ -80,6 +82,15 @@ class PartitionTableView(TableView):
 
     def build(self) -> Steps[RowModel]:
         """Incrementally filter and sort the partitions, and return the table model."""
+        return self._build_rows(is_complete=False)
+
+    def exported_rows(self) -> Steps[RowModel]:
+        return (
+            self._build_rows(is_complete=True) if self.table.model.count == LIMIT else super().exported_rows()
+        )
+
+    def _build_rows(self, *, is_complete: bool) -> Steps[RowModel]:
+        """Build a model of the partitions that pass the filters. Unless `is_complete`, a sorted one is limited."""
         snapshot = self.state.snapshot
         topics = yield from self._filter_by_name(snapshot.topics)
         index: PartitionIndex = AllPartitions(topics)
@@ -90,14 +101,14 @@ class PartitionTableView(TableView):
             index = yield from self._selector.select(topics)
         column, is_descending = self.sort
         if column != "topic":
-            unsorted = index
-            key = size_sort_key(snapshot.sizes, self.size_broker) if column == SIZE else column
-            index = yield from self._order.order(
-                # Including the count forces an immediate re-sort when the set of partitions changes.
-                (self.sort, self.name_filter.text, filter_key, unsorted.count),
-                topics,
-                snapshot.sizes.revision if column == SIZE else 0,
-                lambda: sort_partitions(unsorted, topics, key, is_reversed=is_descending),
+            sort = partial(sort_partitions, index, topics, self._sort_key(column), is_reversed=is_descending)
+            # Including the count forces an immediate re-sort when the set of partitions changes.
+            criteria = (self.sort, self.name_filter.text, filter_key, index.count)
+            revision = {SIZE: snapshot.sizes.revision, RATE: self.state.rates.revision}.get(column, 0)
+            index = (
+                yield from sort(limit=None)
+                if is_complete
+                else self._order.order(criteria, topics, revision, sort)
             )
             is_descending = False
         self._change_marks.compare(self._visible_partitions(), snapshot.topics)
@@ -105,11 +116,16 @@ class PartitionTableView(TableView):
             BrokerStates.from_snapshot(snapshot),
             self._change_marks.current(),
             rates=self.state.rate_renderer(self.spark_width, self._visible_keys),
-            marks=self.marks,
             sizes=snapshot.sizes,
             broker=self.size_broker,
         )
         return partitions.PartitionRows(index, context, is_reversed=is_descending)
+
+    def _sort_key(self, column: str) -> str | PartitionSortKey:
+        """Return the order for `sort_partitions`, which is a function if the values are not in the metadata."""
+        if column == SIZE:
+            return size_sort_key(self.state.snapshot.sizes, self.size_broker)
+        return rate_sort_key(self.state.rates) if column == RATE else column
 
     def _filter_by_name(self, topics: TopicMap) -> Steps[TopicMap]:
         """Return the topics that match the name filter."""
@@ -142,14 +158,12 @@ class PartitionTableView(TableView):
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # A topic with a longer name may have appeared.
         super().show_model(model)
-        if self._stays_on_top:
-            self._stays_on_top = False
-            self.table.move_to_index(0)
 
-    def set_sort(self, column: str, is_descending: bool) -> None:
-        """Change the sort order. A cursor on the first row stays there instead of following its partition."""
-        self._stays_on_top = self.table.cursor_index <= 0
-        super().set_sort(column, is_descending)
+    def _is_mark_valid(self, marked: Hashable) -> bool:
+        """Return whether a marked partition still exists in the cluster."""
+        name, index = marked if isinstance(marked, tuple) else ("", 0)
+        topic = self.state.newest.topics.get(name)
+        return topic is not None and index < topic.partition_count
 
     def count_text(self, model: RowModel) -> str:
         """Format the number of listed partitions out of the total, for the title."""
@@ -266,7 +280,6 @@ class BrokerPartitionsView(PartitionTableView):
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "sort": "sort", "move": "reassign"}
-    SORTS = ("topic", SIZE, "health", "leader", "isr", "epoch")
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -278,7 +291,9 @@ class BrokerPartitionsView(PartitionTableView):
         if isinstance(place.subject, int) and place.subject != self._broker:
             self._broker, self._partition_filter = place.subject, BrokerPartitionFilter.ALL
             self.marks = frozenset()
-            self.sort, self._stays_on_top = (self._default_sort_column(place.subject), False), True
+            self.sort = (self._default_sort_column(place.subject), False)
+            self.table.move_to_index(0)
+            self.table.stay_on_top()
             self.set_filter("")
         super().show_location(place)
 

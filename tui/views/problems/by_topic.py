@@ -26,7 +26,7 @@ from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 22, grow=True, min_width=18, max_width=40, holds_names=True),
-    ColumnSpec("class", "STATE", 16),
+    ColumnSpec("class", "STATE", 16, holds_status=True),
     ColumnSpec("partitions", "PARTITIONS", 13, Align.RIGHT, min_width=10),
     ColumnSpec("isr", "ISR", 7, Align.RIGHT, rank=3),
     ColumnSpec("why", "IMPACT", 34, min_width=24, grow=True, max_width=48),
@@ -88,10 +88,10 @@ def _topic_row(topic: Topic, context: TopicProblemContext) -> Row:
     cells = (
         TextRun(safe(topic.name), Tone.TITLE if state.tone is Tone.BAD else Tone.NORMAL),
         state,
-        TextRun(f"{number(count)} of {number(topic.partition_count)}"),
+        TextRun(f"{number(count)} of {number(topic.partition_count)}", value=count),
         in_sync,
         TextRun(impact),
-        TextRun(rate(per_s), Tone.NORMAL if per_s else Tone.MUTED),
+        TextRun(rate(per_s), Tone.NORMAL if per_s else Tone.MUTED, value=per_s),
         context.readers.cell(topic),
     )
     return Row(topic.name, cells)
@@ -113,6 +113,6 @@ def _describe_worst_partition(topic: Topic, states: BrokerStates) -> tuple[TextR
     in_sync = 0 if health_class is PartitionClass.OFFLINE else len(worst.isr)
     return (
         TextRun(PARTITION_CLASS_LABELS[health_class], CLASS_TONE[health_class]),
-        TextRun(f"{in_sync} of {len(worst.replicas)}"),
+        TextRun(f"{in_sync} of {len(worst.replicas)}", value=in_sync),
         describe_impact(worst, health_class, states, topic.name),
     )

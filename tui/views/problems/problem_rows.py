@@ -8,6 +8,7 @@ from typing import Final
 
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.values import time_cell
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
 from ktui.tui.problems.lines import HintLookup, next_step_runs, short_effect
@@ -55,8 +56,8 @@ def axis_span(problems: Sequence[Problem], now: float) -> float:
 
 def columns(room: int, axis: str = "") -> tuple[ColumnSpec, ...]:
     """Return the columns for a table that is `room` cells wide. `axis` is the heading of the duration bars."""
-    name = ColumnSpec("what", "PROBLEM", max(_MIN_TITLE_WIDTH, min(44, room // 4)))
-    bar = (ColumnSpec("bar", axis, BAR_WIDTH),) if room >= BARS_MIN_WIDTH else ()
+    name = ColumnSpec("what", "PROBLEM", max(_MIN_TITLE_WIDTH, min(44, room // 4)), holds_status=True)
+    bar = (ColumnSpec("bar", axis, BAR_WIDTH, label="duration", unit="s"),) if room >= BARS_MIN_WIDTH else ()
     return (_SINCE, name, _IMPACT, *bar, _NEXT)
 
 
@@ -101,13 +102,20 @@ class ProblemListRows:
         problem = self.problems[index]
         tone = Tone.MUTED if problem.is_put_off else SEVERITY_TONE[problem.severity]
         cells: dict[str, TextRun | Line] = {
-            "since": TextRun(_format_start_time(problem, self._times, self._now), Tone.MUTED),
-            "what": TextRun(fit_problem_title(problem, self._columns[1].width), tone),
+            "since": time_cell(_format_start_time(problem, self._times, self._now), problem.since),
+            "what": TextRun(
+                fit_problem_title(problem, self._columns[1].width), tone, value=problem_title(problem)
+            ),
             "does": TextRun(
                 short_effect(problem.effect, self._impact_width) or safe(problem.reason or ""),
                 _impact_tone(problem),
+                value=short_effect(problem.effect, None) or problem.reason,
             ),
-            "bar": TextRun(duration_bar(problem, self._now, self._span_s), tone),
+            "bar": TextRun(
+                duration_bar(problem, self._now, self._span_s),
+                tone,
+                value=None if problem.since is None else self._now - problem.since,
+            ),
             "next": self._snooze_cell(problem) if problem.is_put_off else self._next_step_cell(problem),
         }
         symbol = TextRun(SEVERITY_SIGN[problem.severity], tone)

@@ -26,13 +26,13 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
-    ColumnSpec("class", "PROBLEM", 16),
+    ColumnSpec("class", "PROBLEM", 16, holds_status=True),
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=17, holds_names=True),
     ColumnSpec("partition", "PART", 4, Align.RIGHT),
     ColumnSpec("replicas", "REPLICAS", 16, min_width=8, rank=1),
     ColumnSpec("isr", "ISR", 4, Align.RIGHT),
-    ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=2),
-    ColumnSpec("since", "FOR", 4, Align.RIGHT),
+    ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=2, label="min isr"),
+    ColumnSpec("since", "FOR", 4, Align.RIGHT, label="duration", unit="s"),
     ColumnSpec("why", "CAUSE", 26, min_width=17, grow=True),
 )
 
@@ -160,6 +160,7 @@ class PartitionProblemRows:
         partition = partition_at(topic.table, number)
         key = (topic.name, number)
         since = self._context.since.get(key)
+        duration_s = None if since is None else self._context.now - since
         if health_class is None:
             name, cause = TextRun(REASSIGNING_LABEL, Tone.MUTED), "planned"
         else:
@@ -172,7 +173,7 @@ class PartitionProblemRows:
             replicas_cell(partition, self._context.states),
             isr_cell(partition),
             min_isr_cell(topic),
-            TextRun(UNKNOWN if since is None else age(self._context.now - since), Tone.MUTED),
+            TextRun(UNKNOWN if duration_s is None else age(duration_s), Tone.MUTED, value=duration_s),
             TextRun(cause, Tone.MUTED if health_class is None else Tone.NORMAL),
         )
         return Row(key, cells)

@@ -191,9 +191,14 @@ class ProblemsView(DetailedTableView):
             text = counted(model.count, "topic")
             if self.name_filter.is_empty:
                 text = f"{counted(self.state.snapshot.topics.health.troubled, 'partition')} in {text}"
-            return (name, TextRun(f"  {text}, worst first", Tone.MUTED))
-        count = f"{number(model.count)}, worst first" if model.count else "none"
+            return (name, TextRun(f"  {text}{self._order_note}", Tone.MUTED))
+        count = f"{number(model.count)}{self._order_note}" if model.count else "none"
         return (name, TextRun(f"  {count}", Tone.MUTED))
+
+    @property
+    def _order_note(self) -> str:
+        """Return the end of the title that describes the default order, unless the user has sorted the table."""
+        return ", worst first" if self.effective_sort is None else ""
 
     def _problem_count_title(self) -> Line:
         """Format the number of problems for the title, such as `5 problems, worst first`."""
@@ -203,7 +208,7 @@ class ProblemsView(DetailedTableView):
         if not count:
             all_clear = "No active problems" if snoozed_root_problems(view) else "No problems found"
             text = f"{all_clear} so far" if view.not_known else all_clear
-        order = ", worst first" if count > 1 else ""
+        order = self._order_note if count > 1 else ""
         missing = f"  unknown: {format_unknown_areas(view)}" if view.not_known else ""
         return (TextRun(text, Tone.TITLE), TextRun(order), TextRun(missing, Tone.MUTED))
 
@@ -243,6 +248,7 @@ class ProblemsView(DetailedTableView):
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":
+            self.arranger.sort = None
             self._mode = _MODES[(_MODES.index(self._mode) + 1) % len(_MODES)]
             self.rebuild_from_start()
         elif name == "put-off" and (problem := self._selected_problem) is not None:

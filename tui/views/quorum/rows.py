@@ -34,10 +34,10 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 COLUMNS: Final = (
     ColumnSpec("id", "ID", 5, Align.RIGHT),
     ColumnSpec("role", "ROLE", 8),
-    ColumnSpec("state", "STATE", 13),
+    ColumnSpec("state", "STATE", 13, holds_status=True),
     ColumnSpec("offset", "LOG END", 11, Align.RIGHT),
     ColumnSpec("lag", "LAG", 7, Align.RIGHT),
-    ColumnSpec("age", "LAST SEEN", 10, Align.RIGHT),
+    ColumnSpec("age", "LAST SEEN", 10, Align.RIGHT, unit="s ago"),
     ColumnSpec("endpoint", "ADDRESS", 22, min_width=15, rank=1),
     ColumnSpec("reason", "NOTE", 30, min_width=20, grow=True, rank=2),
 )
@@ -99,7 +99,11 @@ def _unresponsive_voter_row(controller: ControllerProbe, times: TimeFormatter, n
     return _voter_row(
         controller,
         state,
-        TextRun(last_seen, Tone.MUTED),
+        TextRun(
+            last_seen,
+            Tone.MUTED,
+            value=None if controller.since is None or last_seen == UNKNOWN else now - controller.since,
+        ),
         TextRun(safe(controller.reason or ""), Tone.MUTED),
         symbol,
     )
@@ -115,7 +119,9 @@ def _responding_voter_row(controller: ControllerProbe) -> Row:
     else:
         state, note = TextRun("responding", Tone.GOOD), f"leader {controller.leader_id}, {epoch}"
     symbol = TextRun(BROKER_STATE_SYMBOLS[BrokerState.UP], Tone.GOOD)
-    return _voter_row(controller, state, TextRun("now", Tone.MUTED), TextRun(note, Tone.MUTED), symbol)
+    return _voter_row(
+        controller, state, TextRun("now", Tone.MUTED, value=0), TextRun(note, Tone.MUTED), symbol
+    )
 
 
 def _voter_row(
@@ -152,7 +158,7 @@ def _leaderless_observer_rows(snapshot: ClusterSnapshot) -> Iterator[Row]:
                 state,
                 unknown,
                 unknown,
-                TextRun("now" if is_up and not snapshot.is_unanswered else UNKNOWN, Tone.MUTED),
+                TextRun("now", Tone.MUTED, value=0) if is_up and not snapshot.is_unanswered else unknown,
                 TextRun(safe(address), Tone.MUTED),
                 TextRun(""),
             )
@@ -183,7 +189,7 @@ def _replica_row(
         TextRun("leader", Tone.ACCENT) if is_leader else state,
         TextRun(number(replica.log_end_offset)),
         TextRun(number(replica.lag_records), Tone.NORMAL if caught_up is False else Tone.MUTED),
-        TextRun(UNKNOWN if seconds is None else _format_caught_up_age(seconds), Tone.MUTED),
+        TextRun(UNKNOWN if seconds is None else _format_caught_up_age(seconds), Tone.MUTED, value=seconds),
         TextRun(safe(replica.endpoint or address or UNKNOWN), Tone.MUTED),
         TextRun(""),
     )

@@ -12,7 +12,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 
 QUOTA_COLUMNS: Final = (
-    ColumnSpec("entity", "ENTITY", 36, grow=True, min_width=20),
+    ColumnSpec("entity", "ENTITY", 36, grow=True, min_width=20, holds_names=True),
     ColumnSpec("limits", "LIMITS", 60, grow=True, min_width=30),
 )
 

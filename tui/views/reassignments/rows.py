@@ -8,7 +8,8 @@ from typing import Final
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
 from ktui.aliases import method_aliases
-from ktui.tui.text.formats import UNKNOWN, age, counted, ids, percent, rate, size
+from ktui.tui.cells.values import size_cell
+from ktui.tui.text.formats import UNKNOWN, age, counted, ids, percent, rate
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
@@ -18,11 +19,11 @@ COLUMNS: Final = (
     ColumnSpec("partition", "PART", 5, Align.RIGHT),
     ColumnSpec("removing", "FROM", 9, min_width=6),
     ColumnSpec("adding", "TO", 9, min_width=6),
-    ColumnSpec("done", "DONE", 5, Align.RIGHT),
-    ColumnSpec("copied", "COPIED", 8, Align.RIGHT),
-    ColumnSpec("total", "TOTAL", 8, Align.RIGHT, rank=1),
+    ColumnSpec("done", "DONE", 5, Align.RIGHT, unit="ratio"),
+    ColumnSpec("copied", "COPIED", 8, Align.RIGHT, unit="bytes"),
+    ColumnSpec("total", "TOTAL", 8, Align.RIGHT, rank=1, unit="bytes"),
     ColumnSpec("rate", "BYTES/S", 8, Align.RIGHT),
-    ColumnSpec("left", "ETA", 6, Align.RIGHT),
+    ColumnSpec("left", "ETA", 6, Align.RIGHT, unit="s"),
 )
 MovedPartition = tuple[str, int]
 
@@ -76,22 +77,23 @@ def _reassignment_row(move: ReassignmentProgress, per_s: float | None, marks: Co
     cells = (
         TextRun(safe(move.topic)),
         TextRun(str(move.partition)),
-        TextRun(ids(move.removing) or "-", Tone.MUTED),
-        TextRun(ids(move.adding) or "-"),
-        TextRun(UNKNOWN if share is None else percent(round(share * 1000), 1000), Tone.ACCENT),
-        TextRun(UNKNOWN if move.copied_bytes is None else size(move.copied_bytes)),
-        TextRun(UNKNOWN if move.total_bytes is None else size(move.total_bytes), Tone.MUTED),
-        TextRun(rate(per_s)),
-        TextRun(_format_eta(move, per_s), Tone.MUTED),
+        TextRun(ids(move.removing) or "-", Tone.MUTED, value=move.removing),
+        TextRun(ids(move.adding) or "-", value=move.adding),
+        TextRun(UNKNOWN if share is None else percent(round(share * 1000), 1000), Tone.ACCENT, value=share),
+        size_cell(move.copied_bytes),
+        size_cell(move.total_bytes, Tone.MUTED),
+        TextRun(rate(per_s), value=per_s),
+        _eta_cell(move, per_s),
     )
     return Row(key, cells, marked=key in marks)
 
 
-def _format_eta(move: ReassignmentProgress, per_s: float | None) -> str:
+def _eta_cell(move: ReassignmentProgress, per_s: float | None) -> TextRun:
     """Format the estimated time until a reassignment has finished copying."""
     if move.copied_bytes is None or move.total_bytes is None or not per_s:
-        return UNKNOWN
-    return age(max(0, move.total_bytes - move.copied_bytes) / per_s)
+        return TextRun(UNKNOWN, Tone.MUTED)
+    seconds = max(0, move.total_bytes - move.copied_bytes) / per_s
+    return TextRun(age(seconds), Tone.MUTED, value=seconds)
 
 
 def summary(seen: Sequence[ReassignmentProgress], pace: CopyRateTracker) -> str:

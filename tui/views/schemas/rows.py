@@ -9,6 +9,7 @@ from ktui.adapters.records.decoding.registry_client import PROTOBUF
 from ktui.adapters.schemas.difference import FieldChange
 from ktui.adapters.schemas.subject_cache import SchemaVersionDetails
 from ktui.adapters.schemas.subjects import SchemaSubject, format_ranges
+from ktui.tui.cells.values import text_cell
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
@@ -57,7 +58,7 @@ class SubjectRows:
     def row(self, index: int) -> Row:
         name = self.names[index]
         facts = _subject_cells(self._known[name]) if name in self._known else (_WAITING,) * 3
-        return Row(name, (TextRun(safe(name)), *facts, TextRun(", ".join(self._topics_of(name)))))
+        return Row(name, (text_cell(name), *facts, TextRun(", ".join(self._topics_of(name)))))
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(str(key))

@@ -146,12 +146,10 @@ class SchemasView(DetailedTableView):
             self._cache.invalidate()
         model = self.table.model
         names = model.names if isinstance(model, rows.SubjectRows) else ()
-        visible = self.table.visible_rows
+        visible = tuple(names[index] for index in self.table.visible_rows)
         number = None if self._version is None else self._version.number
         seen_schemas = tuple(self.state.schemas_met)
-        self._cache.set_visible(
-            ShownSubjects(names[visible.start : visible.stop], self._selected_subject, number, seen_schemas)
-        )
+        self._cache.set_visible(ShownSubjects(visible, self._selected_subject, number, seen_schemas))
 
     def _cache_updated(self) -> None:
         """Redraw the table and the details after the cache has loaded new data."""

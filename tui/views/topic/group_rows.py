@@ -18,13 +18,13 @@ from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("name", "GROUP", 28, grow=True, min_width=16, holds_names=True),
-    ColumnSpec("state", "STATE", 19, min_width=10),
+    ColumnSpec("state", "STATE", 19, min_width=10, holds_status=True),
     ColumnSpec("members", "MEMBERS", 7, Align.RIGHT),
-    ColumnSpec("behind", "TIME LAG", 8, Align.RIGHT),
+    ColumnSpec("behind", "TIME LAG", 8, Align.RIGHT, unit="s"),
     ColumnSpec("lag", "LAG", 12, Align.RIGHT, min_width=9),
-    ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8),
-    ColumnSpec("left", "CATCH-UP", 10, Align.RIGHT, rank=1),
-    ColumnSpec("status", "STATUS", 16, min_width=14),
+    ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8, unit="per s"),
+    ColumnSpec("left", "CATCH-UP", 10, Align.RIGHT, rank=1, unit="s"),
+    ColumnSpec("status", "STATUS", 16, min_width=14, holds_status=True),
 )
 
 
@@ -35,7 +35,7 @@ def row(name: str, topic: str, view: GroupsSnapshot) -> Row:
     lag = None if topic_detail is None else topic_detail.lag
     is_stale = group is not None and view.is_stale(group)
     cells = (
-        TextRun(safe(quote_if_padded(name))),
+        TextRun(safe(quote_if_padded(name)), value=name),
         state_cell(None if group is None else group_state(group, detail)),
         _member_count_cell(detail, topic),
         time_lag_cell(topic_detail),

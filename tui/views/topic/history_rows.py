@@ -12,6 +12,7 @@ from ktui.adapters.timeline.changes import ChangeBlock
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, UNCLEAN, EventKind
+from ktui.tui.cells.values import time_cell
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import describe_entry, entry_tone, event_group_title, format_entry_time
@@ -103,7 +104,7 @@ class HistoryRows:
         entry = group.entry(number)
         partition = "" if entry.partition is None else str(entry.partition)
         cells = (
-            TextRun(format_entry_time(entry, self._context.times, self._context.now), Tone.MUTED),
+            time_cell(format_entry_time(entry, self._context.times, self._context.now), entry.at),
             TextRun(partition),
             TextRun(describe_entry(entry), entry_tone(entry.kind)),
             TextRun(describe_entry_cause(group, entry), Tone.MUTED),

@@ -73,4 +73,4 @@ def _eligible_leaders_cell(details: TopicDetails, index: int) -> TextRun:
     Show a dash if there are none, or if the cluster does not track them.
     """
     eligible = (details.eligible_leaders or {}).get(index, ())
-    return TextRun(ids(eligible) or "-", Tone.MUTED)
+    return TextRun(ids(eligible) or "-", Tone.MUTED, value=tuple(eligible) or None)

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.cells.values import time_cell
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
 COLUMNS: Final = (
     ColumnSpec("producer", "PRODUCER", 10, Align.RIGHT),
     ColumnSpec("transactional", "TRANSACTIONAL ID", 24, grow=True, min_width=14),
-    ColumnSpec("partitions", "PARTS", 5, Align.RIGHT),
+    ColumnSpec("partitions", "PARTS", 5, Align.RIGHT, label="partitions"),
     ColumnSpec("last", "LAST WRITE", 12),
     ColumnSpec("open", "OPEN TRANSACTION", 30, grow=True, min_width=26),
     ColumnSpec("epoch", "EPOCH", 5, Align.RIGHT, rank=1),
@@ -53,7 +54,7 @@ def _producer_row(producer: TopicProducer, times: TimeFormatter, now: float) -> 
             safe(_transactional_id(producer)), Tone.MUTED if producer.transaction is None else Tone.NORMAL
         ),
         TextRun(number(len(producer.on)), Tone.MUTED),
-        TextRun(last, Tone.MUTED),
+        time_cell(last, producer.last_write_ms / 1000),
         TextRun(_describe_open_transactions(producer, now), tone),
         TextRun(str(producer.epoch), Tone.MUTED),
     )

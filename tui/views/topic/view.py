@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from textual import on
 
@@ -53,7 +53,6 @@ class TopicView(TabbedView):
         self._dead_letters = DeadLetterNote(state, self, self.update_view)
         context = TabContext(state, self, self._details, self.update_view)
         self._tabs = {tab_class.NAME: tab_class(context) for tab_class in TABS}
-        self._changes_done = state.changes_done
         super().__init__(state, {name: tab.table for name, tab in self._tabs.items()})
 
     @property
@@ -77,7 +76,6 @@ class TopicView(TabbedView):
             tab.begin(subject)
 
     def update_view(self) -> None:
-        self._clear_marks_after_change()
         topic = self._topic
         if topic is not None and self.is_shown:
             self._details.keep_fresh(topic)
@@ -102,14 +100,6 @@ class TopicView(TabbedView):
             (TextRun(safe(self.subject), Tone.TITLE),) if topic is None else title(topic, self.state.snapshot)
         )
 
-    def remarks(self) -> Sequence[Line]:
-        """Return the note next to the title that counts the marked rows, if there are any."""
-        return (
-            ((TextRun(f"{len(self._active_tab.marks):,} marked", Tone.ACCENT),),)
-            if self._active_tab.marks
-            else ()
-        )
-
     def filter_remark(self) -> Line:
         """Return the note that describes the active tab's filter."""
         return self._active_tab.name_filter.remark
@@ -122,48 +112,23 @@ class TopicView(TabbedView):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the topic and the active tab."""
-        offered = {"next-tab", "copy", "schema-here", *self._active_tab.offers()}
-        if self._active_tab.HAS_FILTER:
-            offered.add("filter")
+        offered = {"next-tab", "copy", "filter", "schema-here", *self._active_tab.offers()}
         if self._topic is not None:
             offered |= {"create-like", "delete", "add-partitions", "edit-config"}
-        if self._active_tab.CAN_MARK:
-            offered.add("mark")
-        if self._active_tab.marks:
-            offered.add("unmark")
         return frozenset(offered)
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":
             super().run_command(name)
-        elif name == "unmark":
-            self._set_marks(frozenset())
         else:
             self._active_tab.run_command(name)
-
-    @on(BigTable.MarkToggled)
-    def _toggle_mark(self, event: BigTable.MarkToggled) -> None:
-        """Mark or unmark a row, if the active tab supports marks."""
-        event.stop()
-        if self._active_tab.CAN_MARK:
-            self._clear_marks_after_change()
-            self._set_marks(self._active_tab.marks ^ {event.key})
-
-    def _clear_marks_after_change(self) -> None:
-        """Clear the marks in every tab if a change has been applied since the last call."""
-        if self._changes_done != self.state.changes_done:
-            self._changes_done = self.state.changes_done
-            for tab in self._tabs.values():
-                tab.marks = frozenset()
-
-    def _set_marks(self, marks: frozenset[Hashable]) -> None:
-        """Replace the active tab's marks and redraw."""
-        self._active_tab.marks = marks
-        self.update_view()
 
     def current_selection(self) -> Selection:
         """Return the active tab's selection, or an empty selection if the topic does not exist."""
         return self._active_tab.chosen() if self._topic is not None else Selection()
+
+    def row_filter(self) -> NameFilter | None:
+        return None if self._active_tab.HAS_FILTER else self._active_tab.name_filter
 
     @property
     def filter_text(self) -> str:
@@ -175,9 +140,10 @@ class TopicView(TabbedView):
 
     @on(BigTable.Selected)
     def _open_row(self, event: BigTable.Selected) -> None:
-        """Let the active tab open the selected row."""
-        event.stop()
-        self._active_tab.open_row()
+        """Let the active tab open the selected row. If it cannot, the application explains why."""
+        if "open" in self._active_tab.offers():
+            event.stop()
+            self._active_tab.open_row()
 
     def current_topic(self) -> str | None:
         """Return the name of the displayed topic."""

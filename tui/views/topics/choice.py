@@ -37,6 +37,7 @@ class TopicChoice(TopicsView):
         ),
     )
 
+    CAN_MARK = False
     FILTER_HINTS = (
         ("TOPIC KEY", "search for a key, e.g. orders c42"),
         ("FULL NAME", "tail that topic"),
@@ -142,7 +143,7 @@ class TopicChoice(TopicsView):
 
     def offered_commands(self) -> frozenset[str]:
         """Return only the commands that help to find and pick a topic."""
-        return super().offered_commands() & {"open", "filter", "sort", "reverse", "internal", "copy"}
+        return super().offered_commands() & {"open", "filter", "internal", "copy"}
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -106,6 +106,13 @@ class ConsumerIndex:
         lagging = self._lagging_topics.get(group)
         return self._problems.get(group) if not lagging or topic in lagging else None
 
+    def worst_first_rank(self, topic: Topic) -> int | None:
+        """Return a sort key that puts topics whose consumers have problems first, and topics without any last."""
+        consumers = self.for_topic(topic.name)
+        if not consumers:
+            return len(_SEVERITY_RANK) << 32 if self.is_complete else None
+        return (_consumer_sort_key(consumers[0])[0] << 32) - len(consumers)
+
     def cell(self, topic: Topic) -> Cell:
         """Format the topic's consumers as a table cell, such as `✕ reports stuck, billing`.
 
@@ -114,10 +121,10 @@ class ConsumerIndex:
         consumers = self.for_topic(topic.name)
         if not consumers:
             placeholder = "" if topic.is_internal else NO_GROUP if self.is_complete else UNKNOWN
-            return TextRun(placeholder, Tone.MUTED)
+            return TextRun(placeholder, Tone.MUTED, value=() if self.is_complete else None)
         runs: list[TextRun] = []
         for consumer in consumers[:MAX_NAMES]:
-            runs.append(TextRun(", " if runs else ""))
+            runs.append(TextRun(", ") if runs else TextRun("", value=tuple(each.name for each in consumers)))
             if consumer.problem is None:
                 runs.append(TextRun(safe(consumer.name)))
                 continue

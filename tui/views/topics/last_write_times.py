@@ -7,6 +7,7 @@ from dataclasses import field
 from typing import Final
 
 from ktui.frozen import frozen
+from ktui.tui.cells.values import time_cell
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import TextRun, Tone
@@ -27,8 +28,19 @@ class LastWrites:
     def cell(self, topic: str, rate: float | None) -> TextRun:
         """Format a topic's last write time, or `now` if it currently has traffic."""
         if rate:
-            return TextRun(NOW)
+            return time_cell(NOW, self.now, Tone.NORMAL)
         if topic not in self.at_ms:
             return TextRun(UNKNOWN, Tone.MUTED)
         at = self.at_ms[topic]
-        return TextRun(NO_RECORD if at is None else self.times.short(at / 1_000, self.now), Tone.MUTED)
+        if at is None:
+            return TextRun(NO_RECORD, Tone.MUTED)
+        return time_cell(self.times.short(at / 1_000, self.now), at / 1_000)
+
+    def newest_first_rank(self, topic: str, rate: float | None) -> int | None:
+        """Return a sort key that puts topics with traffic first and empty ones last, or None if it is unknown."""
+        if rate:
+            return -(1 << 63)
+        return -(self.at_ms[topic] or 0) if topic in self.at_ms else None
+
+
+NO_LAST_WRITES: Final = LastWrites()

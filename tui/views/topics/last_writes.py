@@ -8,10 +8,12 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NotSupportedError
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.periodic_reader import PeriodicReader
+from ktui.tui.views.topics.last_write_sweep import RESPONSE_TIMEOUT_S, LastWriteSweep
 from ktui.tui.views.topics.last_write_times import LastWrites
 
 if TYPE_CHECKING:
@@ -26,7 +28,6 @@ one every time it goes idle.
 """
 UNSUPPORTED_RETRY_S: Final = 3_600.0
 """The delay before querying brokers that do not support the request again, in case they were upgraded."""
-RESPONSE_TIMEOUT_S: Final = 5.0
 MAX_CACHED_TOPICS: Final = 10_000
 
 
@@ -49,6 +50,7 @@ class LastWriteReader:
         self._reader: PeriodicReader[Mapping[str, int | None]] = PeriodicReader(
             state, owner, self._handle_result, self._fetch_pending, period_s=inf
         )
+        self._sweep = LastWriteSweep(state, owner, self._store)
 
     @property
     def last_writes(self) -> LastWrites:
@@ -73,6 +75,17 @@ class LastWriteReader:
         if self._idle:
             self._reader.refresh_if_due()
 
+    def poll_all(self, topics: TopicMap) -> None:
+        """Request the last write times of the next few of these topics, whether or not they are visible."""
+        if self._state.player is not None or self._state.monotonic() < self._suspended_until:
+            return
+        rates = self._state.rates
+        if active := {
+            name for name in rates.busiest(len(self._state.snapshot.topics)) if name in self._known
+        }:
+            self._known = {name: at for name, at in self._known.items() if name not in active}
+        self._sweep.advance(topics, self._known)
+
     def _due_topics(self) -> frozenset[str]:
         """Return the idle topics that are due for a request.
 
@@ -90,11 +103,14 @@ class LastWriteReader:
         """Cache the fetched times, or suspend polling if the brokers do not support the request."""
         if isinstance(self._reader.error, NotSupportedError):
             self._suspended_until = self._state.monotonic() + UNSUPPORTED_RETRY_S
-        if self._reader.error is not None:
-            return
-        if len(self._known) >= MAX_CACHED_TOPICS:
+        if self._reader.error is None:
+            self._store(self._reader.value or {})
+
+    def _store(self, times: Mapping[str, int | None]) -> None:
+        """Add last write times to the cache, which is emptied if it holds too many deleted topics."""
+        if len(self._known) >= len(self._state.newest.topics) + MAX_CACHED_TOPICS:
             self._known, self._requested_at = {}, {}
-        self._known = {**self._known, **(self._reader.value or {})}
+        self._known = {**self._known, **times}
         self._changed()
 
     async def _fetch_pending(self, cluster: LiveCluster) -> Mapping[str, int | None]:

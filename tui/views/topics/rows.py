@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import field
 from functools import lru_cache
 from typing import Final, NamedTuple, Protocol
@@ -19,6 +19,7 @@ from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.cells.values import size_cell
 from ktui.tui.lists.name_order import NameOrder, count_names_before
 from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.selection import TopicSelector
@@ -31,7 +32,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
 from ktui.tui.views.topic.deletion_status import BEING_DELETED, describe_deletion
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
-from ktui.tui.views.topics.last_write_times import LastWrites
+from ktui.tui.views.topics.last_write_times import NO_LAST_WRITES, LastWrites
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
@@ -75,13 +76,13 @@ def columns(spark_width: int, held: TopicColumnWidths = DEFAULT_WIDTHS) -> tuple
         ColumnSpec("name", "NAME", held.name, min_width=min(MIN_NAME_WIDTH, held.name), holds_names=True),
         ColumnSpec("partitions", "PART", 6, Align.RIGHT, min_width=5),
         ColumnSpec("rf", "RF", 4, Align.RIGHT),
-        ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=4),
+        ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=4, label="min isr"),
         ColumnSpec("health", " HEALTH", held.health + 1),
         rates.message_rate_column(spark_width),
         rates.bytes_column(rank=3),
-        ColumnSpec("size", "SIZE", held.size, Align.RIGHT),
-        ColumnSpec("day", "GROWTH/DAY", 10, Align.RIGHT, rank=6, leaves=14),
-        ColumnSpec("kept", "RETENTION", 11, min_width=9, rank=2),
+        ColumnSpec("size", "SIZE", held.size, Align.RIGHT, unit="bytes"),
+        ColumnSpec("day", "GROWTH/DAY", 10, Align.RIGHT, rank=6, leaves=14, unit="bytes"),
+        ColumnSpec("kept", "RETENTION", 11, min_width=9, rank=2, unit="ms"),
         ColumnSpec(LAST_WRITE_COLUMN, "LAST WRITE", 10, rank=5, leaves=10),
         ColumnSpec("readers", "GROUPS", 16, grow=True, min_width=10, max_width=48, rank=1),
     )
@@ -107,11 +108,9 @@ class TopicRowContext:
     rates: RateRenderer = field(default_factory=RateRenderer)
     deletions: Mapping[str, str] = field(default_factory=dict)
     """The deletion status of each topic that is being deleted, by name."""
-    marks: Collection[Hashable] = frozenset()
-    """The names of the marked topics."""
     problems: ProblemsSnapshot = NOT_CHECKED
     readers: ConsumerIndex = UNKNOWN_CONSUMERS
-    written: LastWrites = LastWrites()
+    written: LastWrites = NO_LAST_WRITES
     has_more_brokers: bool = False
     """Whether the cluster has several brokers, so that a topic could have more than one replica."""
 
@@ -208,34 +207,38 @@ class TopicRows:
 
 def topic_row(topic: Topic, look: TopicRowContext) -> Row:
     """Build the table row for one topic."""
-    bytes_on_disk, bytes_in = look.sizes.get(topic.name), look.rates.rates.bytes_per_s(topic.name)
+    bytes_on_disk, bytes_in = (
+        look.sizes.get(topic.name),
+        (look.rates.ordered_by or look.rates.rates).bytes_per_s(topic.name),
+    )
     partitions, replication_factor, min_isr, health, retention_cell = _fixed_cells(topic)
     warning = TextRun("")
     if topic.replication_factor == 1 and look.has_more_brokers:
         warning = TextRun(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning
         health = TextRun(SINGLE_REPLICA_LABEL) if health == _OK else health
     cells = (
-        line(TextRun(safe(topic.name)), *_name_suffixes(topic, look)),
+        line(TextRun(safe(topic.name), value=topic.name), *_name_suffixes(topic, look)),
         partitions,
         (replication_factor, warning),
         min_isr,
         TextRun(f" {health.text}", health.tone),  # The space separates it from the previous column's number.
         look.rates.cell(topic.name),
         bytes_cell(bytes_in),
-        TextRun(look.size_unknown if bytes_on_disk is None else size(bytes_on_disk)),
+        TextRun(look.size_unknown, value=None) if bytes_on_disk is None else size_cell(bytes_on_disk),
         _daily_growth_cell(bytes_in),
         retention_cell,
         look.written.cell(topic.name, look.rates.rates.per_s(topic.name)),
         look.readers.cell(topic),
     )
-    return Row(topic.name, cells, marked=topic.name in look.marks)
+    return Row(topic.name, cells)
 
 
 def _daily_growth_cell(bytes_in: BytesRate | None) -> TextRun:
     """Format the bytes written per day at the current rate, before retention and compaction."""
     if bytes_in is None or not bytes_in.per_s:
         return TextRun(UNKNOWN if bytes_in is None else "0", Tone.MUTED)
-    return TextRun(f"+{size(round(bytes_in.per_s * 86_400))}")
+    per_day = round(bytes_in.per_s * 86_400)
+    return TextRun(f"+{size(per_day)}", value=per_day)
 
 
 @lru_cache(maxsize=1_024)
@@ -247,11 +250,16 @@ def _fixed_cells(topic: Topic) -> tuple[TextRun, ...]:
     """
     return (
         TextRun(number(topic.partition_count)),
-        TextRun(number(topic.replication_factor)),
+        TextRun(number(topic.replication_factor), value=topic.replication_factor),
         TextRun(number(topic.settings.min_isr), Tone.MUTED),
         TextRun(BEING_DELETED, Tone.WARN) if topic.is_deleting else topic_health_text(topic.health),
-        TextRun(retention_label(topic), Tone.MUTED),
+        TextRun(retention_label(topic), Tone.MUTED, value=_effective_retention_ms(topic)),
     )
+
+
+def _effective_retention_ms(topic: Topic) -> int | None:
+    """Return the retention time, which is -1 if records are never deleted for their age, or None if unknown."""
+    return -1 if topic.settings.is_only_compacted else topic.settings.retention_ms
 
 
 def retention(topic: Topic) -> str:
@@ -284,16 +292,40 @@ def _name_suffixes(topic: Topic, context: TopicRowContext) -> Iterable[TextRun]:
         yield TextRun(f" {deletion}", Tone.WARN)
 
 
-def sort_key(column: str, sizes: Mapping[str, int], of_now: RatesSnapshot = EMPTY_RATES) -> SortKey:
+def sort_key(
+    column: str,
+    sizes: Mapping[str, int],
+    of_now: RatesSnapshot = EMPTY_RATES,
+    *,
+    written: LastWrites = NO_LAST_WRITES,
+    consumers: ConsumerIndex = UNKNOWN_CONSUMERS,
+) -> SortKey:
     """Return the ascending sort key for a column. `of_now` holds the current message rates."""
+
+    def by_bytes(topic: Topic) -> int | None:
+        bytes_in = of_now.bytes_per_s(topic.name)
+        return None if bytes_in is None else -round(1_000 * bytes_in.per_s)
+
     orders: dict[str, SortKey] = {
         "partitions": lambda topic: -topic.partition_count,
-        "rf": lambda topic: topic.replication_factor or 0,
+        "rf": lambda topic: topic.replication_factor,
+        "min": lambda topic: topic.settings.min_isr,
         "health": health_sort_key,
-        "size": lambda topic: -sizes.get(topic.name, -1),
+        "size": lambda topic: -sizes[topic.name] if topic.name in sizes else None,
+        "bytes": by_bytes,
+        "day": by_bytes,
+        "kept": _longest_retention_key,
+        LAST_WRITE_COLUMN: lambda topic: written.newest_first_rank(topic.name, of_now.per_s(topic.name)),
+        "readers": consumers.worst_first_rank,
         rates.RATE: lambda topic: _busiest_first_key(topic, of_now),
     }
     return orders[column]
+
+
+def _longest_retention_key(topic: Topic) -> int | None:
+    """Return a sort key that puts the topics that keep their records longest first."""
+    retention_ms = _effective_retention_ms(topic)
+    return None if retention_ms is None else -(1 << 63) if retention_ms < 0 else -retention_ms
 
 
 def default_sort_column(topics: TopicMap) -> str:
@@ -334,5 +366,5 @@ def _busiest_first_key(topic: Topic, current_rates: RatesSnapshot) -> int:
     return order - (_UNWRITABLE_PRIORITY if _is_unwritable(topic) else 0)
 
 
-SORTS: Final = (rates.RATE, "name", "health", "size", "partitions", "rf")
-GREATEST_FIRST: Final = frozenset({"health", "size", rates.RATE, "partitions"})
+SORTS: Final = (rates.RATE, *(column.key for column in COLUMNS if column.key != rates.RATE))
+GREATEST_FIRST: Final = frozenset(SORTS) - {"name", "rf", "min"}

@@ -30,7 +30,7 @@ from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.traffic import recent_activity_changes
 from ktui.tui.views.topics import rows
-from ktui.tui.views.topics.consumers import ConsumerIndexer
+from ktui.tui.views.topics.consumers import ConsumerIndex, ConsumerIndexer
 from ktui.tui.views.topics.details import TopicDetailContext, topic_lines
 from ktui.tui.views.topics.last_writes import LastWriteReader
 from ktui.tui.views.topics.newest_records import NewestRecords
@@ -40,6 +40,7 @@ from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 CHANGES: Final = frozenset({"add-partitions", "edit-config", "elect", "move"})
 """The commands that change the selected topics."""
+_RATE_COLUMNS: Final = (RATE, "bytes", "day")
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
 ACTIVITY_FILTERS: Final = {
@@ -89,6 +90,8 @@ class TopicsView(DetailedTableView):
         self._hides_internal = True
         """Whether internal topics are hidden. They are still shown while filtering by name or for problems."""
         self._hidden_count = 0
+        self._listed_topics = TopicMap()
+        """The topics that pass the filters, including those beyond the limit of a sorted list."""
         self._problems_only = False
         self._has_user_sort = False
         """Whether the user has chosen a sort order."""
@@ -105,25 +108,33 @@ class TopicsView(DetailedTableView):
 
     def build(self) -> Steps[RowModel]:
         """Incrementally filter and sort the topics, and return the table model."""
+        return self._build_rows(is_complete=False)
+
+    def exported_rows(self) -> Steps[RowModel]:
+        return (
+            self._build_rows(is_complete=True) if self.table.model.count == LIMIT else super().exported_rows()
+        )
+
+    def _build_rows(self, *, is_complete: bool) -> Steps[RowModel]:
+        """Build a model of the topics that pass the filters. Unless `is_complete`, a sorted one is limited."""
         snapshot = self.state.snapshot
         if not self._has_user_sort:
             self.sort = (self.default_sort_column(snapshot.topics), False)
-        index = (
-            yield from self._activity_change_index() if self._activity_filter else self._sorted_topic_index()
-        )
-        rates = self.state.rate_renderer(self.spark_width, self._shared_scale_topics)
-        context = rows.TopicRowContext.from_snapshot(snapshot, self.state.problems)
-        column = None if self._activity_filter else self.sort[0]
-        if column == RATE and self._has_user_sort:
-            rates = replace(rates, ordered_by=self._ordered_by[0])
-        elif column == "size":
-            context = replace(context, sizes=self._ordered_by[1])
         readers = yield from self._consumers.update(
             self.state.groups, self.state.problems, self.state.connectors
         )
-        context = replace(
-            context, rates=rates, marks=self.marks, readers=readers, written=self._last_writes.last_writes
-        )
+        if self._activity_filter:
+            index = yield from self._activity_change_index()
+        else:
+            index = yield from self._sorted_topic_index(readers, is_complete=is_complete)
+        rates = self.state.rate_renderer(self.spark_width, self._shared_scale_topics)
+        context = rows.TopicRowContext.from_snapshot(snapshot, self.state.problems)
+        column = None if self._activity_filter else self.sort[0]
+        if column in _RATE_COLUMNS and self._has_user_sort:
+            rates = replace(rates, ordered_by=self._ordered_by[0])
+        elif column == "size":
+            context = replace(context, sizes=self._ordered_by[1])
+        context = replace(context, rates=rates, readers=readers, written=self._last_writes.last_writes)
         return rows.TopicRows(index, context)
 
     def default_sort_column(self, topics: TopicMap) -> str:
@@ -132,8 +143,7 @@ class TopicsView(DetailedTableView):
 
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # Column widths depend on the contents.
-        if self._activity_filter is None:
-            self.table.sort = self.effective_sort
+        self.table.sort = self.effective_sort
         super().show_model(model)
         self._poll_last_writes()
 
@@ -156,12 +166,17 @@ class TopicsView(DetailedTableView):
         return is_read
 
     def _poll_last_writes(self) -> None:
-        """Poll the last writes of the visible topics, or only of the selected topic if that column does not fit."""
+        """Poll the last writes of the visible topics, or only of the selected topic if that column does not fit.
+
+        A list that is sorted by last write needs those of all its topics.
+        """
         selected = self.current_topic()
         if rows.LAST_WRITE_COLUMN in self.table.shown_columns:
             self._last_writes.poll(self.visible_topics())
         elif selected is not None and self.detail_panel.display:
             self._last_writes.poll((selected,))
+        if self.sort[0] == rows.LAST_WRITE_COLUMN and self._activity_filter is None:
+            self._last_writes.poll_all(self._listed_topics)
 
     @property
     def has_time_dependent_rows(self) -> bool:
@@ -209,7 +224,7 @@ class TopicsView(DetailedTableView):
         names = [name for change in changes if topics.get(name := change.topic) is not None and matches(name)]
         return OrderedTopics(KeyOrder(list(dict.fromkeys(names))), topics)
 
-    def _sorted_topic_index(self) -> Steps[rows.TopicIndex]:
+    def _sorted_topic_index(self, consumers: ConsumerIndex, *, is_complete: bool) -> Steps[rows.TopicIndex]:
         """Incrementally select the topics that pass the filters, and sort them by the current column."""
         snapshot = self.state.snapshot
         topics = snapshot.topics
@@ -217,18 +232,32 @@ class TopicsView(DetailedTableView):
         if selector is not None:
             topics = yield from selector.select(topics)
         self._hidden_count = len(snapshot.topics) - len(topics) if self._is_hiding_internal else 0
+        self._listed_topics = topics
         column, is_descending = self.sort
         if column == "name":
             return rows.TopicsByName(topics, is_reversed=is_descending)
 
+        rates, sizes, written = self.state.rates, snapshot.sizes, self._last_writes.last_writes
+        key = rows.sort_key(column, sizes.by_topic, rates, written=written, consumers=consumers)
+        if is_complete:
+            return (yield from sort_topics(topics, key, is_reversed=is_descending, limit=None))
+
         def sort() -> Steps[OrderedTopics]:
             """Sort the topics, and remember the rates and sizes that the order is based on."""
-            self._ordered_by = (self.state.rates, snapshot.sizes.by_topic)
-            key = rows.sort_key(column, snapshot.sizes.by_topic, self.state.rates)
+            self._ordered_by = (rates, sizes.by_topic)
             return sort_topics(topics, key, is_reversed=is_descending)
 
-        revision = {"size": snapshot.sizes.revision, RATE: self.state.rates.revision}.get(column, 0)
-        cache_key = (self.sort, self._selector_key, self.state.rates.revision > 0)
+        revisions: dict[str, Hashable] = dict.fromkeys(
+            (*_RATE_COLUMNS, rows.LAST_WRITE_COLUMN), rates.revision
+        )
+        revision = (revisions | {"size": sizes.revision, "readers": consumers}).get(column, 0)
+        # Values that have just become known take their place at once, instead of waiting for the next re-sort.
+        known = {
+            "bytes": rates.record_sizes,
+            "day": rates.record_sizes,
+            rows.LAST_WRITE_COLUMN: written.at_ms,
+        }
+        cache_key = (self.sort, self._selector_key, rates.revision > 0, len(known.get(column, ())))
         return (yield from self._order.order(cache_key, topics, revision, sort))
 
     def show_location(self, place: Location) -> None:
@@ -237,13 +266,25 @@ class TopicsView(DetailedTableView):
         if place.aspect == BUSIEST:
             self.sort, self._has_user_sort = (RATE, False), True
         super().show_location(place)
-        if self._activity_filter is not None:
-            self.table.sort = None
 
     def set_sort(self, column: str, is_descending: bool) -> None:
         """Change the sort order, and clear the activity filter so that all topics are listed."""
         self._activity_filter, self._has_user_sort = None, True
         super().set_sort(column, is_descending)
+
+    @property
+    def effective_sort(self) -> tuple[str, bool] | None:
+        """Return the sort column and whether the order is descending, or None while activity changes are listed."""
+        return super().effective_sort if self._activity_filter is None else None
+
+    def sort_progress(self) -> tuple[int, int]:
+        model = self.table.model
+        index = model.index if isinstance(model, rows.TopicRows) else None
+        return index.known if isinstance(index, OrderedTopics) else (0, 0)
+
+    def _is_mark_valid(self, marked: Hashable) -> bool:
+        """Return whether a marked topic still exists in the cluster."""
+        return self.state.newest.topics.get(str(marked)) is not None
 
     def sort_remark(self) -> Line:
         """Return the note that describes the current sort order."""

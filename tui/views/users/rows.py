@@ -12,8 +12,8 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone
 
 USER_COLUMNS: Final = (
-    ColumnSpec("user", "USER", 30, grow=True, min_width=16),
-    ColumnSpec("mechanisms", "MECHANISMS (ITERATIONS)", 50, min_width=24),
+    ColumnSpec("user", "USER", 30, grow=True, min_width=16, holds_names=True),
+    ColumnSpec("mechanisms", "MECHANISMS (ITERATIONS)", 50, min_width=24, label="mechanisms"),
 )
 
 
@@ -21,7 +21,11 @@ def user_rows(users: Iterable[ScramUser], matches: Callable[[str], bool]) -> lis
     """Build a row for each user whose name matches the filter."""
     return [
         Row(
-            user.name, (TextRun(safe(quote_if_padded(user.name))), TextRun(mechanisms_text(user), Tone.MUTED))
+            user.name,
+            (
+                TextRun(safe(quote_if_padded(user.name)), value=user.name),
+                TextRun(mechanisms_text(user), Tone.MUTED),
+            ),
         )
         for user in users
         if matches(user.name)

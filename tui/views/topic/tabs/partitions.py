@@ -58,7 +58,6 @@ class PartitionsTab(TopicTab):
             self._change_marks.current(),
             with_topic=False,
             rates=rates,
-            marks=self.marks,
             sizes=snapshot.sizes,
         )
         self.table.show(topic_partitions.TopicPartitionRows(topic, context, self.context.details.details))

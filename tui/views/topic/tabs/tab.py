@@ -50,6 +50,7 @@ class TopicTab:
     """The tab's label in the tab bar, which is also the `aspect` of its location."""
     COLUMNS: ClassVar[tuple[ColumnSpec, ...]]
     HAS_FILTER: ClassVar[bool] = True
+    """Whether `draw` applies `name_filter` itself. Otherwise, the filter is matched against every cell."""
     CAN_MARK: ClassVar[bool] = False
 
     def __init__(self, context: TabContext) -> None:
@@ -59,13 +60,16 @@ class TopicTab:
         self.table.can_mark = self.CAN_MARK
         self.name_filter = NameFilter()
         self.topic_name = ""
-        self.marks: frozenset[Hashable] = frozenset()
+
+    @property
+    def marks(self) -> frozenset[Hashable]:
+        """Return the keys of the marked rows that the filter does not hide."""
+        return frozenset(key for key in self.table.marks if self.table.listed_rows.index_of(key) is not None)
 
     def begin(self, topic_name: str) -> None:
-        """Switch to another topic, and reset the filter and the marks."""
+        """Switch to another topic, and reset the filter."""
         self.topic_name = topic_name
         self.name_filter = NameFilter()
-        self.marks = frozenset()
 
     def chosen(self) -> Selection:
         """Return the selection that a change would apply to, which is the whole topic by default."""

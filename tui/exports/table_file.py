@@ -1,0 +1,89 @@
+"""Writes a table's rows with their exact values to a CSV or JSON file in the current directory."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import suppress
+from math import isfinite
+from pathlib import Path
+from time import perf_counter
+from typing import Final
+
+from ktui.tui.cells.values import Timestamp, cell_value
+from ktui.tui.exports.csv_table import csv_lines
+from ktui.tui.exports.event_json import format_timestamp
+from ktui.tui.lists.slices import BUDGET_S
+from ktui.tui.text.formats import counted
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import ColumnSpec
+
+_LINES_PER_WRITE: Final = 2_000
+
+
+def field_name(column: ColumnSpec) -> str:
+    """Return a column's name in an exported file, such as `msg_per_s` or `size_bytes`."""
+    return "_".join(re.findall(r"\w+", f"{column.name.replace('/', ' per ')} {column.unit}"))
+
+
+def table_lines(rows: RowModel, columns: Sequence[ColumnSpec], file_format: str) -> Iterator[str]:
+    """Yield the lines of a `csv` file with a header, or of a `json` array with one object per row."""
+    names, records = [field_name(column) for column in columns], _records(rows, columns)
+    if file_format == "csv":
+        yield from csv_lines(names, records)
+        return
+    yield "["
+    for number, values in enumerate(records, 1):
+        yield json.dumps(dict(zip(names, values, strict=True))) + ("," if number < rows.count else "")
+    yield "]"
+
+
+def _records(rows: RowModel, columns: Sequence[ColumnSpec]) -> Iterator[list[object]]:
+    """Yield the exact values of each row, one per column."""
+    for index in range(rows.count):
+        cells = rows.row(index).cells
+        values = [_exported(cell_value(cell, column)) for cell, column in zip(cells, columns, strict=False)]
+        yield values + [None] * (len(columns) - len(values))
+
+
+def _exported(value: object) -> object:
+    """Convert a time to ISO 8601. An infinite value, which stands for "never" or "forever", becomes None."""
+    if isinstance(value, Timestamp):
+        return format_timestamp(value)
+    return None if isinstance(value, float) and not isfinite(value) else value
+
+
+async def export_table(
+    rows: RowModel, columns: Sequence[ColumnSpec], path: Path, pause: Callable[[], Awaitable[None]]
+) -> str:
+    """Write the rows to a new file in the format that its extension names, and return a message with the result.
+
+    `pause` is awaited between time slices. An existing file is never overwritten, and a partial one is removed.
+    """
+    is_partial = False
+    try:
+        with await asyncio.to_thread(
+            path.open, "x", encoding="utf-8", errors="backslashreplace", newline=""
+        ) as file:
+            is_partial, pending = True, list[str]()
+            deadline = perf_counter() + BUDGET_S
+            for line in table_lines(rows, columns, path.suffix.removeprefix(".")):
+                pending.append(f"{line}\n")
+                if perf_counter() >= deadline:
+                    if len(pending) >= _LINES_PER_WRITE:
+                        await asyncio.to_thread(file.write, "".join(pending))
+                        pending.clear()
+                    await pause()
+                    deadline = perf_counter() + BUDGET_S
+            await asyncio.to_thread(file.write, "".join(pending))
+        is_partial = False
+    except OSError as error:
+        return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."
+    finally:
+        if is_partial:
+            with suppress(OSError):
+                path.unlink()  # noqa: ASYNC240 - a cancelled task cannot wait for a thread
+    return f"Written to {safe(str(Path.cwd()))}: {counted(rows.count, 'row')} in {path.name}"

@@ -1,0 +1,336 @@
+"""The base class of every screen that shows a table. It provides sorting, filtering, marking and export."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+from pathlib import Path
+from typing import Final
+
+from textual import on
+
+from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.selection import Resource
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.rebuild import InputPriority
+from ktui.tui.lists.row_order import CellSort, RowCriteria, starts_descending
+from ktui.tui.lists.slices import Steps
+from ktui.tui.lists.sort_argument import parse_sort_argument
+from ktui.tui.text.chart_data import file_stem
+from ktui.tui.text.formats import counted, number
+from ktui.tui.views.messages import OthersInSight, Say
+from ktui.tui.views.table_arranger import TableArranger
+from ktui.tui.views.view import View
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, plain
+
+MAX_MARKS: Final = 1_000
+"""The largest list whose rows can all be marked at once."""
+_MIN_ROWS_FOR_PROGRESS: Final = 2_000
+
+
+class TableScreen(View):
+    """A view with one active table, which the user can sort by any column, filter, mark and export.
+
+    A subclass only fills the table. If the table's `can_mark` is set, it also implements `resource_for`, or
+    includes `effective_marks` in its selection.
+    """
+
+    def __init__(self, state: ConsoleState) -> None:
+        super().__init__(state)
+        self.name_filter = NameFilter()
+        self._arrangers: dict[BigTable, TableArranger] = {}
+        self._changes_done = state.changes_done
+        self._listed_marks: tuple[object, frozenset[Hashable]] = (None, frozenset())
+        """The marks that are among the listed rows, after the rows and marks that they were computed from."""
+
+    @property
+    def active_table(self) -> BigTable:
+        """Return the table that the keys apply to."""
+        raise NotImplementedError
+
+    def table_columns(self) -> Sequence[ColumnSpec]:
+        """Return the columns of the rows that the active table receives next."""
+        return self.active_table.columns
+
+    def row_filter(self) -> NameFilter | None:
+        """Return the filter to match against every cell, or None if the view filters the rows itself."""
+        return None
+
+    def redraw_rows(self) -> None:
+        """Fill the active table again, because the user has changed which rows to show or their order."""
+        self.update_view()
+
+    def update_view(self) -> None:
+        self.active_table.sort = self.effective_sort
+        super().update_view()
+
+    def remarks(self) -> Sequence[Line]:
+        """Return the title-line notes about marks and sort order."""
+        return tuple(filter(None, (self.mark_remark(), self.sort_remark())))
+
+    def clipboard_text(self) -> str | None:
+        """Return the selected row as tab-separated text, or None if no row is selected."""
+        table = self.active_table
+        if table.cursor_key is None:
+            return None
+        return "\t".join(plain(cell).strip() for cell in table.model.row(table.cursor_index).cells)
+
+    # Commands
+
+    def table_commands(self) -> frozenset[str]:
+        """Return the names of the sort and mark commands that currently apply."""
+        table = self.active_table
+        applies = {
+            "sort": table.display and bool(self.sortable_columns()),
+            "reverse": self.effective_sort is not None,
+            "mark": table.can_mark and table.cursor_key is not None,
+            "mark-all": table.can_mark and table.cursor_key is not None,
+            "unmark": bool(self.marks),
+        }
+        return frozenset(name for name, is_offered in applies.items() if is_offered)
+
+    def run_table_command(self, name: str, argument: str = "") -> None:
+        """Run a command from `table_commands`. Raises `CommandError` if its argument is invalid."""
+        match name:
+            case "sort" if argument:
+                column, is_descending = parse_sort_argument(argument, self.sortable_columns())
+                self.sort_by(
+                    column.key, self.starts_descending(column) if is_descending is None else is_descending
+                )
+            case "sort":
+                self._sort_by_next_column()
+            case "reverse" if (sort := self.effective_sort) is not None:
+                self.sort_by(sort[0], not sort[1])
+            case "mark":
+                self.active_table.action_mark()
+            case "mark-all":
+                self._mark_all()
+            case "unmark":
+                self.set_marks(frozenset())
+
+    def why_unavailable(self, command: str) -> str | None:
+        """Explain why a command for the table or its selected row does not apply."""
+        table, is_marking = self.active_table, command in ("mark", "mark-all")
+        if is_marking and not table.can_mark:
+            return "These rows cannot be marked, because no command applies to several of them."
+        if table.cursor_key is None and (is_marking or command in ("open", "copy")):
+            return "The table has no rows."
+        if command == "reverse" and "sort" in self.table_commands():
+            return (
+                f"The table is in its default order. Press {self.state.key('sort')} to choose a sort column."
+            )
+        return {
+            "sort": "This table cannot be sorted.",
+            "reverse": "This table cannot be sorted.",
+            "unmark": "No rows are marked.",
+            "open": "This row has nothing to open.",
+        }.get(command)
+
+    # Filtering
+
+    @property
+    def filter_text(self) -> str:
+        return self.name_filter.text
+
+    def set_filter(self, text: str) -> None:
+        self.name_filter = NameFilter(text)
+        self.redraw_rows()
+
+    def filter_remark(self) -> Line:
+        """Return the title-line note that describes the filter."""
+        return self.name_filter.remark
+
+    # Sorting
+
+    @property
+    def arranger(self) -> TableArranger:
+        """Return the arranger of the active table."""
+        table = self.active_table
+        if table not in self._arrangers:
+            self._arrangers[table] = TableArranger(
+                table, self, lambda: self._row_criteria(table), self.state.monotonic
+            )
+        return self._arrangers[table]
+
+    def _row_criteria(self, table: BigTable) -> RowCriteria:
+        """Return the sort order and the filter that a table's arranger must apply. A hidden table needs neither."""
+        if table is not self.active_table:
+            return RowCriteria()
+        name_filter = self.row_filter()
+        return RowCriteria(
+            self._cell_sort, None if name_filter is None or name_filter.is_empty else name_filter
+        )
+
+    @property
+    def _cell_sort(self) -> CellSort | None:
+        """Return the order that the arranger applies, or None if there is none or its column no longer exists."""
+        if (sort := self.arranger.sort) is None:
+            return None
+        columns = enumerate(self.table_columns())
+        return next(
+            (CellSort(index, column, sort[1]) for index, column in columns if column.key == sort[0]), None
+        )
+
+    @property
+    def effective_sort(self) -> tuple[str, bool] | None:
+        """Return the sort column and whether the order is descending, or None for the view's default order."""
+        return None if self._cell_sort is None else self.arranger.sort
+
+    @property
+    def has_default_order(self) -> bool:
+        """Return whether the view has an order of its own, such as worst first, that no column stands for."""
+        return True
+
+    def sortable_columns(self) -> Sequence[ColumnSpec]:
+        """Return the columns that the table can be sorted by, including those that do not fit on the screen."""
+        return [column for column in self.active_table.columns if column.is_sortable]
+
+    def starts_descending(self, column: ColumnSpec) -> bool:
+        """Return whether a column is sorted in descending order until the user reverses it."""
+        return starts_descending(column)
+
+    def sort_by(self, column: str, is_descending: bool) -> None:
+        """Sort by the column with this key. A cursor on the first row stays there."""
+        self._set_cell_sort((column, is_descending))
+
+    def _set_cell_sort(self, sort: tuple[str, bool] | None) -> None:
+        self.arranger.sort = sort
+        self.active_table.stay_on_top()
+        self.redraw_rows()
+        self.post_message(OthersInSight())
+
+    def _sort_by_next_column(self) -> None:
+        """Sort by the next visible column. After the last one, return to the default order or to the first column."""
+        columns, shown = self.sortable_columns(), self.active_table.shown_columns
+        keys, (current, _) = [column.key for column in columns], self.effective_sort or ("", False)
+        later = columns[keys.index(current) + 1 :] if current in keys else columns
+        candidates = (*later, *(() if self.has_default_order else columns))
+        column = next((column for column in candidates if column.key in shown), None)
+        if column is None:
+            self._set_cell_sort(None)
+        else:
+            self.sort_by(column.key, self.starts_descending(column))
+
+    @on(BigTable.HeaderClicked)
+    def _sort_by_clicked_column(self, event: BigTable.HeaderClicked) -> None:
+        """Sort by the clicked column, or reverse the order if it is already the sort column."""
+        event.stop()
+        current, is_descending = self.effective_sort or ("", False)
+        for column in self.sortable_columns():
+            if column.key == event.column:
+                self.sort_by(
+                    column.key, not is_descending if column.key == current else self.starts_descending(column)
+                )
+
+    def sort_progress(self) -> tuple[int, int]:
+        """Return the number of rows whose value in the sort column is known, and the number of all rows."""
+        count = self.active_table.listed_rows.count
+        return count - self.arranger.unknown_count, count
+
+    def sort_remark(self) -> Line:
+        """Return the title-line note that shows the sort order and, while values are missing, how many are known."""
+        if self.effective_sort is None:
+            return ()
+        key, is_descending = self.effective_sort
+        name = next((column.name for column in self.table_columns() if column.key == key), key)
+        known, total = self.sort_progress()
+        progress = f" ({number(known)} of {number(total)} known)" if known < total else ""
+        return (TextRun(f"sort: {name} {'↓' if is_descending else '↑'}{progress}", Tone.MUTED),)
+
+    # Marking
+
+    @property
+    def marks(self) -> frozenset[Hashable]:
+        """Return the keys of the marked rows, including rows that are not listed."""
+        return self.active_table.marks
+
+    @marks.setter
+    def marks(self, marks: frozenset[Hashable]) -> None:
+        self.active_table.marks = marks
+
+    @property
+    def effective_marks(self) -> frozenset[Hashable]:
+        """Return the marks that a change applies to, which excludes rows hidden by a filter or a key such as `z`."""
+        rows, marks = self.active_table.listed_rows, self.marks
+        if self._listed_marks[0] != (rows, marks):
+            self._listed_marks = (
+                (rows, marks),
+                frozenset(key for key in marks if rows.index_of(key) is not None),
+            )
+        return self._listed_marks[1]
+
+    def set_marks(self, marks: frozenset[Hashable]) -> None:
+        if marks != self.marks:
+            self.marks = marks
+            self.update_view()
+
+    def resource_for(self, key: Hashable) -> Resource | None:
+        """Return the resource that the row with this key stands for, or None if changes cannot apply to it."""
+        return None
+
+    def marked_resources(self) -> tuple[Resource, ...]:
+        """Return the resources of the marked rows that are listed, in the order of the table."""
+        rows = self.active_table.listed_rows
+        found = {key: resource for key in self.effective_marks if (resource := self.resource_for(key))}
+        return tuple(found[key] for key in sorted(found, key=lambda key: rows.index_of(key) or 0))
+
+    def mark_remark(self) -> Line:
+        """Return the title-line note that counts the marked rows and the marked rows that are hidden."""
+        if hidden := len(self.marks) - len(self.effective_marks):
+            return (TextRun(f"{len(self.effective_marks):,} marked, {hidden:,} hidden", Tone.WARN),)
+        return (TextRun(f"{len(self.marks):,} marked", Tone.ACCENT),) if self.marks else ()
+
+    @on(BigTable.MarkToggled)
+    def _toggle_mark(self, event: BigTable.MarkToggled) -> None:
+        """Mark or unmark a row, or explain why the table has no marks."""
+        event.stop()
+        if event.table.can_mark:
+            self._end_used_marks()
+            self.set_marks(self.marks ^ {event.key})
+        elif (reason := self.why_unavailable("mark")) is not None:
+            self.post_message(Say(reason))
+
+    def _mark_all(self) -> None:
+        """Mark every listed row. Raises `CommandError` if there are too many."""
+        rows = self.active_table.listed_rows
+        if rows.count > MAX_MARKS:
+            raise CommandError(
+                f"Cannot mark {number(rows.count)} rows, because the limit is {number(MAX_MARKS)}. "
+                f"Press {self.state.key('filter')} to filter the list first."
+            )
+        self._end_used_marks()
+        self.set_marks(self.marks | {rows.row(index).key for index in range(rows.count)})
+
+    def _end_used_marks(self) -> None:
+        """Clear the marks of every table if a change has been applied since they were set."""
+        if self._changes_done != self.state.changes_done:
+            self._changes_done = self.state.changes_done
+            for table in (self.active_table, *self._arrangers):
+                table.marks = frozenset()
+
+    # Export
+
+    def exported_rows(self) -> Steps[RowModel]:
+        """Incrementally collect all rows that pass the filter, even if the table lists only the first of them."""
+        yield from ()
+        return self.active_table.listed_rows
+
+    def export_table(self, name: str, file_format: str) -> bool:
+        """Start writing the table to a file, and return whether there is a table with rows to write."""
+        if not (self.active_table.display and self.active_table.listed_rows.count):
+            return False
+        path = Path(f"{file_stem(name, self.state.now())}.{file_format}")
+        self.run_worker(self._export_table(path), group="export", exit_on_error=False)
+        return True
+
+    async def _export_table(self, path: Path) -> None:
+        """Write the table in time slices, and report the result in a notification."""
+        from ktui.tui.exports.table_file import export_table
+
+        priority, columns = InputPriority(self), self.active_table.columns
+        rows = await priority.run(self.exported_rows())
+        if rows.count >= _MIN_ROWS_FOR_PROGRESS:
+            self.post_message(Say(f"Exporting {counted(rows.count, 'row')} to {path.name}…"))
+        self.post_message(Say(await export_table(rows, columns, path, priority.pause)))
