@@ -22,7 +22,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from http import HTTPStatus
 from typing import Final
-from urllib.parse import urlsplit
+from urllib.parse import SplitResult, unquote, urlsplit
 
 from ktui import __version__
 from ktui.adapters.alerts.model import Alert
@@ -37,12 +37,19 @@ from ktui.adapters.tunnels.web import NoRedirects, create_opener
 RESPONSE_TIMEOUT_S: Final = 10.0
 COMMAND_TIMEOUT_S: Final = 30.0
 ALERTMANAGER_PATH: Final = "/api/v2/alerts"
+_MAX_RESPONSE_BYTES: Final = 4096
+_EXCERPT_LENGTH: Final = 200
+_MIN_TOKEN_LENGTH: Final = 8
+"""Shorter segments of a URL's path, such as `api` and `alerts`, are ordinary words."""
 _STDERR: Final = 2
 """The file descriptor for a command's output. Standard output is reserved for alerts, which programs read."""
 
 
 class AlertDeliveryError(AdapterError):
     """Raised when an alert cannot be delivered, for example because the receiver is unreachable or does not respond."""
+
+    response: str = ""
+    """The start of the receiver's response. It is not part of the message, so it never reaches a log."""
 
 
 class AlertRejectedError(AlertDeliveryError):
@@ -81,6 +88,7 @@ class WebReceiver(Receiver):
         parts = urlsplit(text)
         host = parts.netloc.rpartition("@")[2]
         self._url = Secret(parts._replace(netloc=host, fragment="").geturl())
+        self._secrets = _possible_secrets(parts, self._credentials)
         self.wants_all = parts.path.rstrip("/").endswith(ALERTMANAGER_PATH)
         super().__init__(f"{'Alertmanager' if self.wants_all else 'webhook'} {host}", self._url.reveal())
 
@@ -105,15 +113,17 @@ class WebReceiver(Receiver):
         try:
             create_opener(None, NoRedirects).open(request, timeout=RESPONSE_TIMEOUT_S).close()
         except urllib.error.HTTPError as error:
-            error.close()
+            response = self._response_excerpt(error)
             if error.code == HTTPStatus.UNAUTHORIZED and self._credentials is not None:
                 # Unlike other clients, this one never gives up on its credentials, because the user would not
                 # notice.
                 self._tries.refusals = min(self._tries.refusals, 1)
                 self._tries.record_rejection()
-            raise (AlertRejectedError if error.code < 500 else AlertDeliveryError)(
+            failure = (AlertRejectedError if error.code < 500 else AlertDeliveryError)(
                 _describe_status(error.code)
-            ) from None
+            )
+            failure.response = response
+            raise failure from None
         except (OSError, http.client.HTTPException, UnicodeError) as error:
             cause = error.reason if isinstance(error, urllib.error.URLError) else error
             if isinstance(cause, ssl.SSLCertVerificationError):
@@ -124,6 +134,28 @@ class WebReceiver(Receiver):
                 raise AlertDeliveryError(message) from None
             raise AlertDeliveryError(describe_http_error(cause)) from None
         self._tries.record_success()
+
+    def _response_excerpt(self, error: urllib.error.HTTPError) -> str:
+        """Close an error response and return its start on one line, masking any secret that the server echoed."""
+        try:
+            with error:
+                text = error.read1(_MAX_RESPONSE_BYTES).decode(errors="replace")
+        except (OSError, http.client.HTTPException):
+            return ""
+        for secret in self._secrets:
+            text = text.replace(secret.reveal(), "***")
+        return " ".join(text.split())[:_EXCERPT_LENGTH]
+
+
+def _possible_secrets(url: SplitResult, credentials: Secret | None) -> list[Secret]:
+    """Return the parts of a URL that may be secret, both encoded and decoded, longest first."""
+    parts = [
+        url.password or "",
+        "" if credentials is None else credentials.reveal(),
+        *(pair.split("=", 1)[-1] for pair in url.query.split("&")),
+        *(segment for segment in url.path.split("/") if len(segment) >= _MIN_TOKEN_LENGTH),
+    ]
+    return [Secret(part) for part in sorted({*parts, *map(unquote, parts)}, key=len, reverse=True) if part]
 
 
 def _describe_status(code: int) -> str:

@@ -151,6 +151,8 @@ class Confirmation:
 
     kind: ConfirmKind
     expected: str = ""
+    aliases: tuple[str, ...] = ()
+    """Older wordings that are still accepted, because scripts pass them."""
 
     @staticmethod
     def name(expected: str) -> Confirmation:
@@ -158,9 +160,9 @@ class Confirmation:
         return Confirmation(ConfirmKind.NAME, expected)
 
     @staticmethod
-    def phrase(expected: str) -> Confirmation:
+    def phrase(expected: str, *aliases: str) -> Confirmation:
         """Create a confirmation that requires typing a phrase."""
-        return Confirmation(ConfirmKind.PHRASE, expected)
+        return Confirmation(ConfirmKind.PHRASE, expected, aliases)
 
     @property
     def has_surrounding_spaces(self) -> bool:
@@ -169,7 +171,7 @@ class Confirmation:
 
     def rejection_reason(self, typed: str | None) -> str | None:
         """Return a clause that says why the typed text does not confirm the change, or None if it does."""
-        if self.kind is ConfirmKind.NONE or typed == self.expected:
+        if self.kind is ConfirmKind.NONE or typed in (self.expected, *self.aliases):
             return None
         noun = {ConfirmKind.NAME: "name", ConfirmKind.PHRASE: "phrase"}.get(self.kind, "answer")
         if typed is None:

@@ -7,11 +7,12 @@ from collections.abc import Sequence
 
 from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.shell_words import Positional, join_ktui_args
 
 
 def format_ktui_command(words: Sequence[str], target: ConnectionConfig) -> str:
     """Return a shell-quoted `ktui` command with these arguments and the options that connect to the same cluster."""
-    return shlex.join(["ktui", *words, *_connection_args(target)])
+    return join_ktui_args([*words, *_connection_args(target)])
 
 
 def format_kafka_command(words: Sequence[str], target: ConnectionConfig) -> str:
@@ -25,7 +26,7 @@ def format_kafka_command(words: Sequence[str], target: ConnectionConfig) -> str:
 
 def create_topic_args(change: CreateTopic) -> tuple[str, ...]:
     """Return the arguments of the `ktui topic create` command for a topic."""
-    return ("topic", "create", change.name, *topic_spec_args(change))
+    return ("topic", "create", Positional(change.name), *topic_spec_args(change))
 
 
 def format_create_command(change: CreateTopic, target: ConnectionConfig) -> str:

@@ -39,6 +39,19 @@ def parse_json(text: str | bytes) -> object:
     return json.loads(text, object_pairs_hook=reject_duplicate_fields, parse_float=ExactFloat)
 
 
+def describe_json_error(error: ValueError | RecursionError) -> str:
+    """Return the reason why `parse_json` failed, without Python's own terms."""
+    match error:
+        case json.JSONDecodeError() | DuplicateFieldError():
+            return str(error)
+        case UnicodeDecodeError():
+            return f"byte {error.start + 1} is not valid UTF-8. Save the input as UTF-8"
+        case RecursionError():
+            return "its lists or objects are nested too deeply"
+        case _:
+            return "it contains a number with too many digits"
+
+
 def parse_json_last_wins(text: str | bytes) -> object:
     """Parse JSON, preserving the text of floats and keeping the last of any duplicate fields, as other parsers do.
 

@@ -48,7 +48,10 @@ def parse_whole_number(text: str, now: FieldTimeContext) -> int:
     del now
     if not (text.isascii() and text.isdigit()):
         raise ValueError("must be a whole number")
-    return int(text)
+    try:
+        return int(text)
+    except ValueError:  # Python limits the number of digits that it converts.
+        raise ValueError("has too many digits") from None
 
 
 def parse_signed_number(text: str, now: FieldTimeContext) -> int:

@@ -19,7 +19,9 @@ class Seconds(click.FloatRange):
             try:
                 value = parse_duration_ms(value) / 1000
             except ValueError as error:
-                self.fail(f"{value!r} is not a valid duration: {error}, or a number of seconds", param, ctx)
+                self.fail(
+                    f"{value!r} is not a valid duration: {error}. A plain number means seconds.", param, ctx
+                )
         seconds: float = super().convert(value, param, ctx)
         return seconds
 

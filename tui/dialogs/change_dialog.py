@@ -103,6 +103,7 @@ class ChangeDialog(ConfirmName):
         self._change = change
         self._if_refused = if_refused
         self._typed_text = confirmation.expected
+        self.also_accepted = confirmation.aliases
         self.is_done = False
         self._planning: asyncio.Task[ChangePlan] | None = None
         self._has_waited = False

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.frozen import frozen
 from ktui.tui.text.formats import age, counted, number, rate
@@ -296,7 +296,7 @@ def join_with_conjunction(names: Sequence[str], last: str) -> str:
 def shell_step(problem: Problem) -> str:
     """Return the next step for CLI and JSON output: a ktui command if one applies, or else a description."""
     arguments = _cli_arguments(problem)
-    return shlex.join(("ktui", *arguments)) if arguments else next_step(problem).words
+    return join_ktui_args(arguments) if arguments else next_step(problem).words
 
 
 def _cli_arguments(problem: Problem) -> Sequence[str]:
@@ -304,12 +304,12 @@ def _cli_arguments(problem: Problem) -> Sequence[str]:
     about = problem.about
     match problem.next:
         case SuggestedAction.WHY if about.group is not None:
-            return ("group", "why", about.group)
+            return ("group", "why", Positional(about.group))
         case SuggestedAction.RESTART if about.connector is not None:
             if about.connect is None:
-                return ("connector", "restart", about.connector)
+                return ("connector", "restart", Positional(about.connector))
             name = about.connector.removesuffix(f" at {about.connect}")
-            return ("connector", "restart", name, "--kafka-connect", about.connect)
+            return ("connector", "restart", Positional(name), "--kafka-connect", about.connect)
         case SuggestedAction.ELECT:
             return ("partition", "elect", "--all-topic-partitions")
         case SuggestedAction.REASSIGN if about.topic is not None:

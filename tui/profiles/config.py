@@ -114,7 +114,7 @@ def _parse_config(text: str, file: Path) -> Config:
     try:
         values = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
-        raise ConfigError(f"{file}: {error}{_typographic_quote_hint(text, str(error))}") from None
+        raise ConfigError(f"{file}: {error}{_lookalike_hint(text, str(error))}") from None
     except RecursionError:
         raise ConfigError(f"{file}: lists or tables are nested too deeply") from None
     table = ConfigTable(values, (), str(file), text)
@@ -149,11 +149,15 @@ def _reload_profile(file: Path, profile: str) -> Profile:
     return read_config(file).profile(profile)
 
 
-def _typographic_quote_hint(text: str, error: str) -> str:
-    """Return a hint to append to a TOML error if its line contains a typographic quote, or else an empty string."""
+def _lookalike_hint(text: str, error: str) -> str:
+    """Return a hint to append to a TOML error if its line has a typographic quote or a no-break space, or else ""."""
     match = _AT_LINE.search(error)
-    problem = typographic_quote_message(text.split("\n")[int(match[1]) - 1]) if match is not None else None
-    return f"; {problem}" if problem else ""
+    line = "" if match is None else text.split("\n")[int(match[1]) - 1]
+    if problem := typographic_quote_message(line):
+        return f"; {problem}"
+    if "\N{NO-BREAK SPACE}" in line or "\N{NARROW NO-BREAK SPACE}" in line:
+        return "; the line contains a no-break space. Replace it with an ordinary space"
+    return ""
 
 
 def _parse_keys(table: ConfigTable, name: str) -> str:

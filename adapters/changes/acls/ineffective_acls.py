@@ -30,7 +30,10 @@ def ineffective_acl_warnings(entry: AclEntry, *, has_cidr: bool | None = None) -
         applicable = ", ".join(possible)
         yield f"{entry.operation} has no effect on a {entry.kind} resource. The operations that apply are {applicable}."
     stem = entry.name.removesuffix(_STAR)
-    if _STAR in entry.name and not (entry.name == ANY_NAME and entry.pattern == AclPatternType.LITERAL):
+    if entry.name == ANY_NAME:
+        if entry.pattern != AclPatternType.LITERAL:
+            yield "A prefixed * is not a wildcard. To match all names, use * with the literal pattern type."
+    elif _STAR in entry.name:
         yield (
             f'The * in {entry.name} is not a wildcard. To match names that start with "{stem}", use that name '
             "with the prefixed pattern type."

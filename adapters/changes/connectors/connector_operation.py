@@ -28,6 +28,7 @@ from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
 from ktui.adapters.parsing.fields import AnyField, Field
@@ -71,7 +72,7 @@ class ConnectorOperation(Operation[C]):
     def command_args(self, change: C) -> tuple[str, ...]:
         is_typed = self.confirmation(change).kind is ConfirmKind.NAME
         confirmed = ("--confirm", change.connector) if is_typed else ()
-        return ("connector", self.verb, change.connector, *confirmed, *change.worker.words)
+        return ("connector", self.verb, Positional(change.connector), *confirmed, *change.worker.words)
 
     async def plan(self, context: PlanContext, change: C) -> PlanDraft:
         await check_worker_cluster(change.worker, context.identity.cluster_id)
@@ -150,7 +151,9 @@ class ConnectorOperation(Operation[C]):
 
 def connector_undo_command(verb: str, change: ConnectorChange, target: ConnectionConfig) -> str:
     """Return the `ktui connector` command line that undoes a change with the given subcommand."""
-    return format_ktui_command(("connector", verb, change.connector, *change.worker.words), target)
+    return format_ktui_command(
+        ("connector", verb, Positional(change.connector), *change.worker.words), target
+    )
 
 
 def _task_summary(connector: Connector) -> str:

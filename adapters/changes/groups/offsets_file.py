@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import csv
 import io
-from collections.abc import Callable, Mapping, Sequence
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -20,6 +21,11 @@ GroupOffsets = dict[str, dict[TopicPartition, int]]
 _FIELDS: Final = ("group", "topic", "partition", "offset")
 _SEPARATORS: Final = (",", ";", "\t")
 """The accepted separators. The one that Excel writes depends on the user's locale."""
+_ROW: Final = re.compile(r'(?:"(?:[^"]|"")*+"(?=[,;\t]))?[^\n]*\n?')
+"""One row. Only its first cell, a quoted group name, may contain line breaks."""
+_ESCAPE: Final = re.compile(r"\\(x[0-9a-f]{2}|u[0-9a-f]{4}|U00(?:0[0-9a-f]|10)[0-9a-f]{4})")
+"""The escape sequence that `--export` prints for a control character."""
+_MAX_NUMBER_LENGTH: Final = 40
 
 
 def format_offsets_csv(offsets: Mapping[str, Mapping[TopicPartition, int]]) -> str:
@@ -44,13 +50,15 @@ def read_offsets(
     """
     found: GroupOffsets = {group: {} for group in groups}
     others: dict[str, int] = {}
-    for number, line in enumerate(read_text(path).split("\n"), 1):
+    for number, line in _numbered_rows(read_text(path)):
         cells = _split_cells(line)
         if not any(cells) or _is_header(cells):
             continue
         try:
             group, key, offset = _parse_row(cells, groups)
             group = _restore_group_spaces(group, line, groups)
+            if group not in found and _unescape(group) in found:
+                group = _unescape(group)
             if found.get(group, {}).get(key, offset) != offset:
                 raise ValueError(f"an earlier line has a different offset for {key[0]}-{key[1]}")
         except ValueError as error:
@@ -72,6 +80,19 @@ def read_offsets(
     return found
 
 
+def _numbered_rows(text: str) -> Iterator[tuple[int, str]]:
+    """Yield each row with the number of its first line."""
+    number = 1
+    for row in _ROW.finditer(text):
+        yield number, row[0].removesuffix("\n")
+        number += row[0].count("\n")
+
+
+def _unescape(name: str) -> str:
+    """Return a group name with the control characters that the export escaped."""
+    return _ESCAPE.sub(lambda escape: chr(int(escape[1][1:], 16)), name)
+
+
 def _restore_group_spaces(group: str, line: str, groups: Sequence[str]) -> str:
     """Return the group name with its surrounding spaces restored, if they are part of a requested name."""
     candidates = (name for name in groups if name.strip() == group and line.lstrip('"').startswith(name))
@@ -82,7 +103,10 @@ def _split_cells(line: str) -> list[str]:
     """Split a line with the first separator that gives a valid number of cells, ignoring trailing empty cells."""
     cells = [line]
     for separator in _SEPARATORS:
-        row = next(csv.reader([line], delimiter=separator, skipinitialspace=True), [])
+        try:
+            row = next(csv.reader([line], delimiter=separator, skipinitialspace=True), [])
+        except csv.Error:  # A cell exceeds the reader's size limit, so this is another kind of file.
+            continue
         cells = [cell.strip() for cell in row]
         while cells and not cells[-1]:
             cells.pop()
@@ -113,6 +137,8 @@ def _parse_row(cells: Sequence[str], groups: Sequence[str]) -> tuple[str, TopicP
 
 
 def _parse_whole_number(text: str, label: str) -> int:
+    if len(text) > _MAX_NUMBER_LENGTH:
+        raise ValueError(f"invalid {label}: expected a whole number, but found {len(text):,} characters")
     if not (text.isascii() and text.isdigit()):
         raise ValueError(f"invalid {label} {text!r}: expected a whole number")
     return int(text)

@@ -31,6 +31,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.create_partitions import create_partitions
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values, parse_whole_number
 from ktui.frozen import frozen
 
@@ -100,7 +101,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         return YES
 
     def command_args(self, change: AddPartitions) -> tuple[str, ...]:
-        return ("topic", "alter", change.topic, *_partition_args(change))
+        return ("topic", "alter", Positional(change.topic), *_partition_args(change))
 
     def kafka_command_args(self, change: AddPartitions) -> tuple[str, ...]:
         return ("kafka-topics.sh", "--alter", "--topic", change.topic, *_partition_args(change))

@@ -18,6 +18,7 @@ from ktui.adapters.changes.evidence import Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.connectors.config_file import read_config, read_initial_state
 from ktui.adapters.connectors.configuration import ConfigSecrets
 from ktui.adapters.connectors.worker import NOT_FOUND
@@ -57,7 +58,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
         return YES
 
     def command_args(self, change: CreateConnector) -> tuple[str, ...]:
-        return ("connector", self.verb, change.connector, change.file, *change.worker.words)
+        return ("connector", self.verb, Positional(change.connector), change.file, *change.worker.words)
 
     async def plan(self, context: PlanContext, change: CreateConnector) -> PlanDraft:
         worker, prefix = change.worker, f"{change.connector} was not created"

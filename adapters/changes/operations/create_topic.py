@@ -42,6 +42,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import has_strict_min_isr
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Values
 
 _BEING_DELETED: Final = "is still being deleted"
@@ -93,7 +94,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         defaults = unknown_to_none(await best_effort(context.admin.defaults())) or TopicDefaults()
         partitions = len(change.assignment) if change.assignment is not None else change.partitions
         delete = format_ktui_command(
-            ("topic", "delete", change.name, "--confirm", change.name), context.target
+            ("topic", "delete", Positional(change.name), "--confirm", change.name), context.target
         )
         return PlanDraft(
             change,

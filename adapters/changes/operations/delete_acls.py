@@ -42,7 +42,10 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
             "delete ACLs", "acl delete", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
         ),
     )
-    typed_again = ("PRINCIPAL", "Confirm without a prompt by repeating the principal.")
+    typed_again = (
+        "PRINCIPAL",
+        "Confirm without a prompt by repeating the principal, or 'delete N ACLs' for several principals.",
+    )
     done = "changed"
     did = "deleted"
     unseen = "The deletion was accepted, but the queried broker still reports the ACLs."
@@ -51,7 +54,8 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
         names = distinct_principals(change.entries)
         if len(names) == 1:
             return Confirmation.name(names[0])
-        return Confirmation.phrase(f"delete {format_count(len(change.entries), 'rule')}")
+        count = len(change.entries)
+        return Confirmation.phrase(f"delete {count:,} ACLs", f"delete {format_count(count, 'rule')}")
 
     def command_args(self, change: DeleteAcls) -> tuple[str, ...]:
         confirmed = ("--confirm", self.confirmation(change).expected)

@@ -34,6 +34,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.groups.model import GroupType
 from ktui.adapters.groups.requests.delete_groups import delete_group
 from ktui.adapters.parsing.fields import Field
@@ -76,7 +77,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         return Confirmation.name(change.group)
 
     def command_args(self, change: DeleteGroup) -> tuple[str, ...]:
-        return ("group", "delete", change.group, "--confirm", change.group)
+        return ("group", "delete", Positional(change.group), "--confirm", change.group)
 
     def kafka_command_args(self, change: DeleteGroup) -> tuple[str, ...]:
         return ("kafka-consumer-groups.sh", "--delete", "--group", change.group)

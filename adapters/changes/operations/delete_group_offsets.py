@@ -26,6 +26,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.groups.requests.delete_groups import delete_offsets
 from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
@@ -74,7 +75,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     def command_args(self, change: DeleteGroupOffsets) -> tuple[str, ...]:
         topics = (word for topic in change.topics for word in ("--topic", topic))
-        return ("group", "delete-offsets", change.group, *topics, "--confirm", change.group)
+        return ("group", "delete-offsets", Positional(change.group), *topics, "--confirm", change.group)
 
     def kafka_command_args(self, change: DeleteGroupOffsets) -> tuple[str, ...]:
         topics = (word for topic in change.topics for word in ("--topic", topic))

@@ -28,6 +28,7 @@ from ktui.adapters.changes.operations.delete_group import (
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import AdapterError, ConfigError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
@@ -84,7 +85,7 @@ class DeleteGroupsOperation(Operation[DeleteGroups]):
 
     def command_args(self, change: DeleteGroups) -> tuple[str, ...]:
         confirmations = (word for name in change.names for word in ("--confirm", name))
-        return ("group", "delete", *change.names, *confirmations)
+        return ("group", "delete", *map(Positional, change.names), *confirmations)
 
     def kafka_command_args(self, change: DeleteGroups) -> tuple[str, ...]:
         groups = (word for name in change.names for word in ("--group", name))

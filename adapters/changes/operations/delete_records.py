@@ -41,6 +41,7 @@ from ktui.adapters.common.errors import (
     NothingToDoError,
     RequestError,
 )
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, OneOf, Values, parse_whole_number, parse_zoned_timestamp
 from ktui.adapters.parsing.timestamps import format_timestamp_ms, future_time_warning, iso_utc
 from ktui.frozen import frozen
@@ -127,7 +128,15 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         if change.offset is None:
             until = ("--before", iso_utc(change.time_ms or 0))
         chosen = (word for index in change.partitions or () for word in ("--partition", str(index)))
-        return ("topic", "delete-records", change.topic, *until, *chosen, "--confirm", change.topic)
+        return (
+            "topic",
+            "delete-records",
+            Positional(change.topic),
+            *until,
+            *chosen,
+            "--confirm",
+            change.topic,
+        )
 
     async def plan(self, context: PlanContext, change: DeleteRecords) -> PlanDraft:
         topic = await require_topic(context.admin, change.topic, change.topic_id)

@@ -23,6 +23,7 @@ from ktui.adapters.changes.schemas.schema_operation import (
     subject_modified_error,
 )
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.adapters.records.decoding.registry_client import RegistryEndpointError, RegistryNotFoundError
 from ktui.adapters.schemas.subjects import (
@@ -131,7 +132,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         version = () if change.version is None else (str(change.version),)
         for_good = ("--permanent",) if change.for_good else ()
         confirmed = ("--confirm", change.subject, "--schema-registry", change.registry.url)
-        return ("schema", "delete", change.subject, *version, *for_good, *confirmed)
+        return ("schema", "delete", Positional(change.subject), *version, *for_good, *confirmed)
 
     async def plan(self, context: PlanContext, change: DeleteSchema) -> PlanDraft:
         """Plan the deletion. Raises RequestError if the schema does not exist or another schema references it.

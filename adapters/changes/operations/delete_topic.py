@@ -36,6 +36,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
 
 
@@ -62,7 +63,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return Confirmation.name(change.name)
 
     def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
-        return ("topic", "delete", change.name, "--confirm", change.name)
+        return ("topic", "delete", Positional(change.name), "--confirm", change.name)
 
     def kafka_command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         """Return the equivalent `kafka-topics.sh` command, which deletes by name and never by ID."""

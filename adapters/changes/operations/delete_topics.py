@@ -28,6 +28,7 @@ from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
@@ -75,7 +76,12 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
 
     def command_args(self, change: DeleteTopics) -> tuple[str, ...]:
         names = [topic.name for topic in change.topics]
-        return ("topic", "delete", *names, *(word for name in names for word in ("--confirm", name)))
+        return (
+            "topic",
+            "delete",
+            *map(Positional, names),
+            *(word for name in names for word in ("--confirm", name)),
+        )
 
     async def plan(self, context: PlanContext, change: DeleteTopics) -> PlanDraft:
         drafts = [await _SINGLE_OPERATION.plan(context, topic) for topic in change.topics]

@@ -25,6 +25,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
@@ -61,7 +62,7 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
         return (
             "user",
             "delete",
-            change.user,
+            Positional(change.user),
             *mechanism_options(change.mechanisms),
             "--confirm",
             change.user,
@@ -86,7 +87,7 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
             )
         change = replace(change, mechanisms=tuple(dict.fromkeys(names)), before=before)
         undo_command = format_ktui_command(
-            ("user", "set", change.user, *mechanism_options(change.mechanisms)), context.target
+            ("user", "set", Positional(change.user), *mechanism_options(change.mechanisms)), context.target
         )
         return PlanDraft(
             change,

@@ -22,6 +22,7 @@ from ktui.adapters.changes.topic_spec import parse_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.connectors.config_file import read_settings
 from ktui.adapters.connectors.configuration import ConfigSecrets, ConnectorConfig
 from ktui.adapters.connectors.worker import config_request_body
@@ -86,7 +87,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
     def command_args(self, change: EditConnector) -> tuple[str, ...]:
         pairs = (f"{name}={value}" for name, value in change.shown.items())
         deletes = (word for name in change.deletes for word in ("--delete-config", name))
-        return ("connector", self.verb, change.connector, *pairs, *deletes, *change.worker.words)
+        return ("connector", self.verb, Positional(change.connector), *pairs, *deletes, *change.worker.words)
 
     async def plan(self, context: PlanContext, change: EditConnector) -> PlanDraft:
         worker, prefix = change.worker, f"{change.connector} was not changed"

@@ -26,6 +26,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.elect_leaders import elect_preferred
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
@@ -233,4 +234,6 @@ def _format_failure(key: tuple[str, int], result: ChangeResult) -> str:
 
 def partition_args(partitions: PartitionsToElect) -> tuple[str, ...]:
     """Return the partitions as command-line arguments, such as `orders:0,1 payments:2`."""
-    return tuple(f"{topic}:{','.join(map(str, indexes))}" for topic, indexes in partitions.items())
+    return tuple(
+        Positional(f"{topic}:{','.join(map(str, indexes))}") for topic, indexes in partitions.items()
+    )

@@ -30,6 +30,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import (
     Field,
     FieldTimeContext,
@@ -165,7 +166,7 @@ class ProduceOperation(Operation[Produce]):
         return ChangeSubject.topics(change.topic)
 
     def command_args(self, change: Produce) -> tuple[str, ...]:
-        return ("produce", change.topic)
+        return ("produce", Positional(change.topic))
 
     def kafka_command_args(self, change: Produce) -> tuple[str, ...]:
         return ("kafka-console-producer.sh", "--topic", change.topic)

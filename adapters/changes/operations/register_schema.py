@@ -15,6 +15,7 @@ from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.text_files import parse_commented_json, read_text
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.records.decoding.schema_files import is_avro_only
@@ -95,7 +96,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         uses = (f"{use.name}={use.subject}:{use.version}" for use in change.uses or ())
         references = (word for use in uses for word in ("--reference", use))
         address = ("--schema-registry", change.registry.url)
-        return ("schema", "register", change.subject, change.file, *references, *address)
+        return ("schema", "register", Positional(change.subject), change.file, *references, *address)
 
     async def plan(self, context: PlanContext, change: RegisterSchema) -> PlanDraft:
         """Plan the registration. Raises RequestError if the schema is already registered or is incompatible."""

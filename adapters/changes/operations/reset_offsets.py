@@ -49,6 +49,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
 from ktui.adapters.groups.requests.group_offsets import fetch_offsets
@@ -117,7 +118,14 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return YES
 
     def command_args(self, change: ResetOffsets) -> tuple[str, ...]:
-        return ("group", "reset", change.group, *_target_args(change), *_topic_args(change), "--execute")
+        return (
+            "group",
+            "reset",
+            Positional(change.group),
+            *_target_args(change),
+            *_topic_args(change),
+            "--execute",
+        )
 
     def kafka_command_args(self, change: ResetOffsets) -> tuple[str, ...]:
         if change.aim in (ResetTarget.TIME, ResetTarget.SKIP):

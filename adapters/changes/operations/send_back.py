@@ -49,6 +49,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.dead_letters.journal import (
     BatchOutcome,
     Journal,
@@ -131,7 +132,8 @@ class SendBackOperation(Operation[SendBack]):
         for cause in change.causes:
             if not _CAUSE_ID_PATTERN.fullmatch(cause):
                 raise ConfigError(
-                    f"{cause!r} is not a cause ID. Run `ktui dlq causes {change.topic}` to list the IDs."
+                    f"{cause!r} is not a cause ID. Run "
+                    f"`{join_ktui_args(('dlq', 'causes', Positional(change.topic)))}` to list the IDs."
                 )
         if change.first is not None and change.first < 1:
             raise ConfigError("The number of dead letters must be at least 1.")
@@ -189,7 +191,7 @@ class SendBackOperation(Operation[SendBack]):
         return (
             "dlq",
             "send-back",
-            change.topic,
+            Positional(change.topic),
             *given,
             *(flag for flag, is_on in flags if is_on),
             "--execute",

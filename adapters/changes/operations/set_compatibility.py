@@ -18,6 +18,7 @@ from ktui.adapters.changes.schemas.schema_operation import (
 )
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.schemas.compatibility_levels import COMPATIBILITY_LEVELS, INHERITED, NO_COMPATIBILITY
 from ktui.adapters.schemas.subjects import NotInRegistryError, RegistryStatusError, call_registry
@@ -92,7 +93,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         return Confirmation.phrase(ALL_SUBJECTS) if change.subject is None else YES
 
     def command_args(self, change: SetCompatibility) -> tuple[str, ...]:
-        subject = ("--confirm", ALL_SUBJECTS) if change.subject is None else (change.subject,)
+        subject = ("--confirm", ALL_SUBJECTS) if change.subject is None else (Positional(change.subject),)
         return (
             "schema",
             "compatibility",

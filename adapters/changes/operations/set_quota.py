@@ -118,10 +118,14 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
 def _plan_warnings(
     entity: Entity, before: Mapping[str, float], new: Limits, quotas: Sequence[Quota]
 ) -> Iterator[str]:
-    """Warn about a `User:` prefix, more specific quotas, immediate throttling and the fallback for removed quotas."""
+    """Warn about a mistaken name, more specific quotas, immediate throttling and the fallback for removed quotas."""
     user = entity.get(USER) or ""
     if user.startswith(_PRINCIPAL_PREFIX):
         yield f"{user} will not match any user: quotas use user names without the {_PRINCIPAL_PREFIX} prefix."
+    for kind, name in entity.items():
+        if name == "<default>":  # This is how Kafka's tools print the default entity.
+            option = quota_entity_args({kind: None})[0]
+            yield f"This quota applies only to the {kind} named <default>. For the default quota, use {option}."
     for key, value in new.items():
         others = [] if value is None else list(overriding_quotas(entity, key, quotas))
         if others:

@@ -28,6 +28,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
 
@@ -100,7 +101,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
 
     def command_args(self, change: SetUser) -> tuple[str, ...]:
         count = () if change.iterations is None else ("--iterations", str(change.iterations))
-        return ("user", "set", change.user, *mechanism_options(change.mechanisms), *count)
+        return ("user", "set", Positional(change.user), *mechanism_options(change.mechanisms), *count)
 
     def kafka_command_args(self, change: SetUser) -> tuple[str, ...]:
         after = self.expected_iterations(change, change.mechanisms)
@@ -181,5 +182,5 @@ def _undo_text(change: SetUser, context: PlanContext) -> str:
         return "Set the old password again, if you know it. It cannot be read from the cluster."
     mechanism_args = mechanism_options(change.mechanisms) if before else ()
     return format_ktui_command(
-        ("user", "delete", change.user, *mechanism_args, "--confirm", change.user), context.target
+        ("user", "delete", Positional(change.user), *mechanism_args, "--confirm", change.user), context.target
     )

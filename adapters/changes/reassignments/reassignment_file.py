@@ -17,6 +17,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 from ktui.adapters.common.text_files import read_text
 
+_MAX_DIGITS: Final = 40
 _ANY: Final = "any"
 _PROPOSED: Final = "Proposed partition reassignment configuration"
 
@@ -40,6 +41,8 @@ def read_reassignment_file(
     rows = document.get("partitions") if isinstance(document, dict) else None
     if not isinstance(document, dict) or not isinstance(rows, list):
         raise ConfigError(f'{path} is not a reassignment file: it has no "partitions" list.')
+    if document.get("version") == "1":
+        raise ConfigError(f'{path}: "version" must be a number. Write 1 without quotes.')
     if document.get("version", 1) != 1:
         raise ConfigError(
             f"{path} has format version {document['version']!r}, but only version 1 is supported."
@@ -78,6 +81,8 @@ def _parse_entry(row: object) -> tuple[TopicPartition, Replicas]:
 def _parse_whole_number(value: object, label: str) -> int:
     """Return a JSON number or digit string as a non-negative integer. Raises ValueError otherwise."""
     if isinstance(value, str) and value.isascii() and value.isdigit():
+        if len(value) > _MAX_DIGITS:
+            raise ValueError(f"the {label} has too many digits")
         return int(value)
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
         raise ValueError(f"{value!r} is not a valid {label}" if value is not None else f"{label} is missing")

@@ -11,7 +11,7 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topic_names import topic_collision_error
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.parsing.durations import parse_duration_ms
-from ktui.adapters.parsing.fields import Field, Values, parse_positive_number, split_lines
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, Values, parse_positive_number, split_lines
 
 BROKERS_DEFAULT: Final = "broker default"
 POLICIES: Final = (BROKERS_DEFAULT, "delete", "compact", "compact,delete")
@@ -34,14 +34,20 @@ def parse_duration(text: str) -> str:
         raise ValueError(f"{error}, or forever") from None
 
 
+def _parse_count(text: str, now: FieldTimeContext) -> int:
+    """Parse a partition count or replication factor. In Kafka's protocol, -1 asks for the default."""
+    if text == "-1":
+        raise ValueError("must be at least 1. To use the brokers' default, omit it")
+    return parse_positive_number(text, now)
+
+
 CREATE_FIELDS: Final = (
     Field("name", "Name", metavar="TOPIC", is_needed=True, may_be_blank=True, hint="letters, digits, . _ -"),
     Field("partitions", "Partitions", "Number of partitions.  [default: the brokers' num.partitions]",
-          option="--partitions", metavar="N", read=parse_positive_number),
+          option="--partitions", metavar="N", read=_parse_count),
     Field("replication_factor", "Replication factor",
           "Replicas per partition.  [default: the brokers' default.replication.factor]",
-          option="--replication-factor", metavar="N",
-          read=parse_positive_number),
+          option="--replication-factor", metavar="N", read=_parse_count),
     Field("min_isr", "Min ISR", read=parse_positive_number, is_for_form=True),
     Field("cleanup", "Cleanup policy", choices=POLICIES, is_for_form=True),
     Field("retention", "Retention", read=lambda text, _: parse_duration(text), is_for_form=True,

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.exact_json import parse_json
+from ktui.adapters.common.exact_json import describe_json_error, parse_json
 from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
 from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, type_reference
 from ktui.adapters.records.decoding.registry_client import (
@@ -278,4 +278,4 @@ def _parse_input(text: bytes) -> object:
     try:
         return parse_json(text)
     except (ValueError, RecursionError) as error:
-        raise ValueError(f"invalid JSON: {error}") from None
+        raise ValueError(f"invalid JSON: {describe_json_error(error)}") from None

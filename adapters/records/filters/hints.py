@@ -22,6 +22,18 @@ def syntax_hint(wanted: Filter) -> str | None:
     return next(_condition_hints(wanted.conditions), None)
 
 
+def numeric_key_hint(wanted: Filter) -> str | None:
+    """Return a hint about `--key-format` if the filter compares the key with a number as text, or else None."""
+    for condition in wanted.conditions:
+        match condition:
+            case c.KeyIs(bytes() as key) if key.removeprefix(b"-").isdigit():
+                return (
+                    f"the key {key.decode()} was compared as text; if producers use LongSerializer or "
+                    "IntegerSerializer, use --key with --key-format int64 or int32"
+                )
+    return None
+
+
 def _condition_hints(conditions: Iterable[c.Condition]) -> Iterator[str]:
     """Yield a hint for each condition that looks like a syntax mistake, including nested conditions."""
     listed = tuple(conditions)

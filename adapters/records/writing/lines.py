@@ -5,12 +5,13 @@ from __future__ import annotations
 import base64
 import binascii
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import field
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.exact_json import DuplicateFieldError, parse_json
+from ktui.adapters.common.exact_json import DuplicateFieldError, describe_json_error, parse_json
 from ktui.adapters.common.text_files import UTF_8_BOM, is_utf_16
 from ktui.adapters.records.writing.new_records import Header, NewRecord
 from ktui.aliases import method_aliases
@@ -41,6 +42,14 @@ _KCAT_FIELDS: Final = {"payload", "tstype"}
 _MAX_PARTITION: Final = 2**31 - 1
 _MAX_TIMESTAMP: Final = 2**63 - 1
 _BASE64: Final = "base64"
+_TEN_DIGITS: Final = range(10**9, 10**10)
+_ARRAY_HINT: Final = "this is an array. Put each record on its own line, for example with `jq -c '.[]'`"
+_MULTI_LINE_HINTS: Final = {
+    b"{": "each record must be on a single line (use `jq -c`)",
+    b"[": _ARRAY_HINT,
+    b"[{": _ARRAY_HINT,
+}
+"""The hints for the first line of indented JSON."""
 _KEEP_BYTES_HINT: Final = "or use --keep-bytes to write the bytes unchanged"
 
 
@@ -119,6 +128,8 @@ class JsonLineParser:
     keeps_timestamp: bool = False
     encoders: TopicEncoders | None = None
     """The schema encoders, if any. With them, keys and values may be any JSON."""
+    warn: Callable[[int, str], None] = field(default=lambda number, warning: None, compare=False)
+    """Receives the line number and a warning for a line that is valid but suspicious."""
 
     def max_line_bytes(self, largest_record: int) -> int:
         """Return the global line limit, because a line's `decoded` field can be many times the size of the record."""
@@ -135,14 +146,34 @@ class JsonLineParser:
         except DuplicateFieldError as error:
             raise ConfigError(f"line {number}: {error}") from None
         except (ValueError, RecursionError) as error:
-            reason = "each record must be on a single line (use `jq -c`)" if line.strip() == b"{" else error
+            reason = _MULTI_LINE_HINTS.get(b"".join(line.split())) or describe_json_error(error)
             raise ConfigError(f"line {number}: invalid JSON: {reason}") from None
         if not isinstance(document, dict):
-            raise ConfigError(f"line {number}: expected a JSON object in the format of `ktui tail --json`")
+            hint = f", but {_ARRAY_HINT}" if isinstance(document, list) else ""
+            raise ConfigError(
+                f"line {number}: expected a JSON object in the format of `ktui tail --json`{hint}"
+            )
         try:
-            return self._build_record(document, number)
+            record = self._build_record(document, number)
         except ValueError as error:
             raise ConfigError(f"line {number}: {error}") from None
+        for warning in self._warnings(record):
+            self.warn(number, warning)
+        return record
+
+    def _warnings(self, record: NewRecord) -> Iterator[str]:
+        """Yield a warning for a partition or timestamp that should be kept, but is missing or implausible."""
+        if self.keeps_partition and record.partition is None:
+            yield '"partition" is missing, so the partition is chosen as it would be without --keep-partition'
+        if not self.keeps_timestamp:
+            return
+        if record.timestamp_ms is None:
+            yield "there is no timestamp to keep, so the record gets the current time"
+        elif record.timestamp_ms in _TEN_DIGITS:
+            yield (
+                '"timestamp" has 10 digits and looks like seconds, but Kafka uses milliseconds. The record is dated '
+                "1970, so retention may delete it soon"
+            )
 
     def _build_record(self, document: Mapping[str, Any], number: int) -> NewRecord:
         """Build a record from a parsed JSON line. Raises ValueError if a field is invalid."""

@@ -132,6 +132,7 @@ class Webhook:
     def __init__(self) -> None:
         self.posted: list[Posted] = []
         self.status = 200
+        self.body = b""
         hook = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -145,6 +146,7 @@ class Webhook:
                 self.send_response(status)
                 self.send_header("Location", "/elsewhere")
                 self.end_headers()
+                self.wfile.write(hook.body)
 
             def log_message(self, format: str, *args: Any) -> None:
                 pass

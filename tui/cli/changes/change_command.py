@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 import click
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.exits import print_note, run_command
 from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 
@@ -250,7 +250,7 @@ def obtain_secret(field: Field, given: Mapping[str, Any]) -> Secret:
     for source, value in sources.items():
         if not value.strip():
             raise click.UsageError(f"{field.option}-{source}: must not be empty.")
-        return _read_secret(field, source, value)
+        return _warn_about_whitespace(field, _read_secret(field, source, value))
     if not sys.stdin.isatty():
         raise click.UsageError(
             f"Cannot prompt for the {field.label.lower()} without a terminal. Use {' or '.join(options)}."
@@ -258,6 +258,17 @@ def obtain_secret(field: Field, given: Mapping[str, Any]) -> Secret:
     secret = _read_secret(field, "prompt", f"{field.label}: ")
     if _read_secret(field, "prompt", f"Confirm {field.label.lower()}: ") != secret:
         raise ConfigError("Passwords do not match. Nothing was changed.")
+    return _warn_about_whitespace(field, secret)
+
+
+def _warn_about_whitespace(field: Field, secret: Secret) -> Secret:
+    """Print a note if the secret has whitespace that is probably accidental, and return it unchanged."""
+    from ktui.adapters.common.password_hints import describe_stray_whitespace
+
+    if problem := describe_stray_whitespace(secret):
+        print_note(
+            f"the {field.label.lower()} {problem}, which is kept as part of it. Clients must send it too"
+        )
     return secret
 
 

@@ -23,11 +23,13 @@ from ktui.adapters.changes.groups.reset_change import (
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.tui.cli.changes.change_command import is_given, parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change, show_plan
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.cli.printing import print_change_result, print_lines
+from ktui.tui.exports.csv_table import looks_like_formula
 from ktui.tui.text.sanitise import safe
 
 
@@ -123,7 +125,19 @@ def _print_planned_offsets(plans: Sequence[ChangePlan], *, with_notes: bool) -> 
         for warning in plan.warnings if with_notes else ():
             print_error(f"note: {safe(warning)}")
         by_group[plan.change.group] = plan.change.offsets
+    _print_offsets(by_group)
+
+
+def _print_offsets(by_group: Mapping[str, Mapping[TopicPartition, int]]) -> None:
+    """Print offsets in the CSV format of Kafka's tools, which has no way to mark a name as text."""
     print_lines(map(safe, format_offsets_csv(by_group).split("\n")[:-1]))
+    groups = [group for group, offsets in by_group.items() if offsets] if len(by_group) > 1 else []
+    topics = (topic for offsets in by_group.values() for topic, _ in offsets)
+    if formula := next(filter(looks_like_formula, (*groups, *topics)), None):
+        print_note(
+            f"a spreadsheet would evaluate the name {formula!r} as a formula. Import the columns as text, or use a "
+            "text editor"
+        )
 
 
 async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics: Sequence[str]) -> int:
@@ -154,5 +168,5 @@ async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics
                 if not only
                 or any(name == topic and (indexes is None or index in indexes) for name, indexes in only)
             }
-    print_lines(map(safe, format_offsets_csv(by_group).split("\n")[:-1]))
+    _print_offsets(by_group)
     return code

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import JsonLineParser, LineParser, TextLineParser, parse_header
 from ktui.tui.cli.changes.change_command import ChangeCommand, parse_field_values
-from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.exits import print_note, run_command
 from ktui.tui.cli.records.registry_options import RegistryOptions
 
 produce = ChangeCommand(
@@ -82,6 +83,7 @@ def build_line_parser(
             partition,
             keeps_partition=keep_partition,
             keeps_timestamp=keep_timestamp,
+            warn=partial(_warn_once, set()),
         )
     if keep_partition or keep_timestamp:
         raise ConfigError("--keep-partition and --keep-timestamp require --json")
@@ -93,6 +95,13 @@ def build_line_parser(
     separator = None if key_separator is None else _encode_argument(key_separator.replace(r"\t", "\t"))
     null = None if null_marker is None else _encode_argument(null_marker)
     return TextLineParser(key_bytes, separator, parsed_headers, partition, keep_bytes, null=null)
+
+
+def _warn_once(reported: set[str], number: int, warning: str) -> None:
+    """Print a warning only for the first line that it applies to."""
+    if warning not in reported:
+        reported.add(warning)
+        print_note(f"line {number}: {warning}. Later lines like this are not reported")
 
 
 def _encode_argument(text: str) -> bytes:

@@ -8,8 +8,10 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-from collections.abc import AsyncIterator, Callable
-from dataclasses import field, replace
+import sys
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
 
@@ -32,13 +34,23 @@ from ktui.frozen import frozen
 from ktui.tui.cli.changes.run_change import report_dry_run, report_lost
 from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error
 from ktui.tui.cli.printing import print_change_result
+from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records.registry_options import RegistryOptions
 from ktui.tui.text.sanitise import safe
 
 _CHUNK_BYTES: Final = 1 << 18
 _SIGNAL_GRACE_S: Final = 0.001
+_PROGRESS_DELAY_S: Final = 2.0
+_PROGRESS_INTERVAL_S: Final = 0.5
 _LINES_PER_YIELD: Final = 500
 """The number of lines to parse before yielding to the event loop."""
+
+
+@dataclass
+class InputPosition:
+    """The number of input lines that have been handled so far."""
+
+    lines: int = 0
 
 
 @frozen
@@ -53,6 +65,7 @@ class InputRecords:
     read: Callable[[int], bytes] = field(default=partial(os.read, 0))
     tally: ProduceProgress = field(default_factory=ProduceProgress)
     """The produce tally. Its record size limit bounds how much of a line is buffered."""
+    position: InputPosition = field(default_factory=InputPosition)
 
     async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
         line_number, buffer = 1, bytearray()
@@ -76,6 +89,7 @@ class InputRecords:
                 record = self.lines.parse_line(bytes(buffer), line_number)
                 if record is not None:
                     yield record
+                self.position.lines = line_number
                 line_number += 1
                 buffer = bytearray(start)
                 if line_number % _LINES_PER_YIELD == 0:
@@ -129,12 +143,32 @@ async def produce_lines(
         for warning in plan.warnings:
             print_error(f"note: {safe(warning)}")
         try:
-            outcome = await cluster.operator.apply(plan, report=report_lost)
+            with _showing_progress(records):
+                outcome = await cluster.operator.apply(plan, report=report_lost)
         except (AdapterError, asyncio.CancelledError):
             if as_json and tally.records:
                 _print_json_summary(topic, tally)
             raise
     return _report_result(topic, outcome, tally, as_json=as_json)
+
+
+@contextmanager
+def _showing_progress(records: InputRecords) -> Iterator[None]:
+    """Count the lines on the terminal while the block runs, unless the user is typing them there."""
+    line = ProgressLine()
+
+    async def count() -> None:
+        await asyncio.sleep(_PROGRESS_DELAY_S)
+        while sys.stderr.isatty() and not os.isatty(0):
+            line.show(f"lines read: {records.position.lines:,}")
+            await asyncio.sleep(_PROGRESS_INTERVAL_S)
+
+    counting = asyncio.create_task(count())
+    try:
+        yield
+    finally:
+        counting.cancel()
+        line.show("")
 
 
 def _load_encoders(

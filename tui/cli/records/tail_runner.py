@@ -20,7 +20,7 @@ from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
-from ktui.adapters.records.filters.hints import syntax_hint
+from ktui.adapters.records.filters.hints import numeric_key_hint, syntax_hint
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.start import TailedCluster, stream_tail
@@ -32,6 +32,7 @@ from ktui.adapters.records.tail_start import Since
 from ktui.aliases import method_aliases
 from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note, write_error
 from ktui.tui.cli.output import AsyncStdout
+from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records import tail_json, tail_text
 from ktui.tui.exports import record_json
 from ktui.tui.lists.search_messages import (
@@ -71,7 +72,7 @@ class SearchProgress:
         self._is_enabled = is_wanted
         self._is_long = False
         self._is_hidden = False
-        self._line_length = 0
+        self._line = ProgressLine()
 
     @asynccontextmanager
     async def track(self, reading: ActiveTail) -> AsyncIterator[None]:
@@ -81,12 +82,12 @@ class SearchProgress:
             yield
         finally:
             poll_task.cancel()
-            self._overwrite_line("")
+            self._line.show("")
 
     @contextmanager
     def hidden(self) -> Iterator[None]:
         """Hide the progress line while the block prints records, which may go to the same terminal."""
-        self._overwrite_line("")
+        self._line.show("")
         self._is_hidden = True
         try:
             yield
@@ -110,16 +111,9 @@ class SearchProgress:
             print_note(f"{estimate_text}; press ctrl+c to stop")
         if self._is_long and sys.stderr.isatty():
             progress_text = describe_search_progress(view)
-            self._overwrite_line(
+            self._line.show(
                 "" if progress_text is None else f"{progress_text}, {view.counts.matched:,} found"
             )
-
-    def _overwrite_line(self, text: str) -> None:
-        """Replace the progress line with the text. An empty text clears the line."""
-        text = text[: shutil.get_terminal_size().columns - 1]
-        if text or self._line_length:
-            write_error(f"\r{text:<{self._line_length}}\r")
-        self._line_length = len(text)
 
 
 async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool, key_form: TextForm) -> int:
@@ -279,6 +273,8 @@ def _print_summary(engine: ActiveTail, stopped: StopReason, *, as_json: bool) ->
         print_error(note)
     has_no_matches = view.counts.seen and not view.counts.matched
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
+    if has_no_matches and filter_hint is None:
+        filter_hint = numeric_key_hint(view.spec.filter)
     if filter_hint is not None:
         print_error(f"note: {filter_hint}")
     if (found := describe_topic_matches(view)) is not None:

@@ -10,6 +10,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
@@ -182,6 +183,7 @@ def _print_descriptions(
     for topic, details in described:
         print_lines(describe_lines(snapshot, topic, details, is_coloured=supports_colour()))
         if description := dead_letters.get(topic.name):
-            print_lines((f"  contains {description} (see ktui dlq causes {safe(topic.name)})",))
+            command = join_ktui_args(("dlq", "causes", Positional(topic.name)))
+            print_lines((f"  contains {description} (see {safe(command)})",))
         faults += details.faults
     print_read_failures(faults)

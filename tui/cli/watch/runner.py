@@ -167,14 +167,14 @@ async def send_test_alerts(
     results = [(*pair, error) for pair, error in zip(receivers.values(), errors, strict=True)]
     if as_json:
         rows = [
-            {"receiver": receiver.name, "cluster_name": name, "error": error and str(error)}
+            {"receiver": receiver.name, "cluster_name": name, "error": error and _describe_failure(error)}
             for receiver, name, error in results
         ]
         print_json({"receivers": rows})
     else:
         print_lines(
             safe(
-                f"could not deliver the test alert to {receiver.name}: {error}"
+                f"could not deliver the test alert to {receiver.name}: {_describe_failure(error)}"
                 if error
                 else f"delivered the test alert to {receiver.name}"
             )
@@ -186,6 +186,11 @@ async def send_test_alerts(
         if error
     )
     return max(codes, default=ExitCode.DONE)
+
+
+def _describe_failure(error: AlertDeliveryError) -> str:
+    """Return why a test alert failed, with the receiver's own explanation if it gave one."""
+    return f"{error}: {error.response}" if error.response else str(error)
 
 
 async def _send_test(receiver: Receiver, cluster: str) -> AlertDeliveryError | None:

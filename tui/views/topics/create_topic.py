@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar, Final
@@ -154,8 +153,8 @@ class CreateTopicForm(FormScreen):
             spec = self._build_request(values)
         except (AdapterError, ValueError):
             return None
-        command = format_create_command(spec, ConnectionConfig())
-        return safe(f"{command} {shlex.join(self._state.settings.connection_words)}".rstrip())
+        target = ConnectionConfig(typed_words=tuple(self._state.settings.connection_words))
+        return safe(format_create_command(spec, target))
 
     def action_copy_command(self) -> None:
         """Copy the equivalent shell command to the clipboard."""

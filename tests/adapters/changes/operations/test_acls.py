@@ -281,7 +281,9 @@ async def test_rules_are_deleted(stage: Stage) -> None:
 async def test_rules_of_several_principals_need_a_phrase(stage: Stage) -> None:
     stage.groups.rules = [READ, DENY_ALL]
     plan = await stage.plan(DeleteAcls((READ, DENY_ALL)))
-    assert plan.confirmation.expected == "delete 2 rules"
+    assert plan.confirmation.expected == "delete 2 ACLs"
+    assert plan.confirmation.rejection_reason("delete 2 rules") is None
+    assert plan.confirmation.rejection_reason("delete 3 rules") is not None
     assert "Deleting a Deny ACL restores any access that another ACL allows." in plan.warnings
 
 

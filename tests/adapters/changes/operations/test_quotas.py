@@ -113,6 +113,8 @@ async def test_what_to_know(operator: ChangeExecutor, quotas: LittleQuotas) -> N
     assert higher.warnings == ()
     named = await operator.plan(SetQuota({"user": "User:alice"}, {PRODUCER: 1e6}))
     assert "quotas use user names without the User: prefix" in named.warnings[0]
+    default = await operator.plan(SetQuota({"client-id": "<default>"}, {PRODUCER: 1e6}))
+    assert default.warnings[0].endswith("For the default quota, use --client-defaults.")
 
 
 async def test_what_holds_when_a_limit_is_gone(operator: ChangeExecutor, quotas: LittleQuotas) -> None:

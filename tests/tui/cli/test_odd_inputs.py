@@ -1,0 +1,210 @@
+"""Mistaken and unusual input gets a message that names the cause, and odd names survive a round trip."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shlex
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import click
+import pytest
+
+from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
+from ktui.adapters.changes.groups.offsets_file import read_offsets
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.filters.conditions import KeyIs
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.hints import numeric_key_hint
+from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
+from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.groups.changing import _print_offsets
+from ktui.tui.cli.records import produce_runner
+from ktui.tui.cli.records.produce import build_line_parser
+from ktui.tui.profiles.config import _parse_config
+from tests.adapters.changes.examples import EXAMPLES
+from tests.support.patience import PATIENCE_S
+from tests.tui.cli.test_help_pages import parse
+from tests.tui.cli.test_suggestions import usage_error
+
+NAME_FIELDS = ("name", "topic", "group", "connector", "subject", "user")
+NAMED = [
+    (name, field)
+    for name, example in EXAMPLES.items()
+    for field in NAME_FIELDS
+    if isinstance(getattr(example.change, field, None), str)
+]
+
+
+@pytest.mark.parametrize(("operation", "field"), NAMED)
+def test_a_copied_command_works_for_a_name_that_looks_like_an_option(operation: str, field: str) -> None:
+    change = replace(EXAMPLES[operation].change, **{field: "--json"})
+    command = format_ktui_command(operation_for(change).command_args(change), ConnectionConfig(name="dev"))
+    given = parse(shlex.split(command)[1:]).params
+    assert given["profile"] == "dev"
+    assert not given.get("as_json")
+    assert "--json" in given.values() or ("--json",) in given.values()
+
+
+def test_only_a_name_with_a_dash_moves_the_arguments() -> None:
+    def command(*names: str) -> str:
+        change = DeleteTopics(tuple(map(DeleteTopic, names)))
+        return format_ktui_command(operation_for(change).command_args(change), ConnectionConfig())
+
+    assert command("a", "b") == "ktui topic delete a b --confirm a --confirm b"
+    assert command("a", "-b") == "ktui topic delete --confirm a --confirm -b -- a -b"
+
+
+def test_an_export_can_be_read_back_whatever_the_group_names(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    names = ("two\nlines", 'a"\n,b', "esc\x1b[0m", "cr\r", "literal\\x41", "=1+1", "plain")
+    offsets = {name: {("orders", 0): number} for number, name in enumerate(names)}
+    _print_offsets(offsets)
+    output = capsys.readouterr()
+    assert "\n=1+1,orders,0,5\n" in output.out
+    assert "would evaluate the name '=1+1' as a formula" in output.err
+    (file := tmp_path / "offsets.csv").write_text(output.out)
+    assert read_offsets(file, names) == offsets
+    assert read_offsets(file, ["plain"]) == {"plain": offsets["plain"]}
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("x" * 200_000, "line 1: expected topic,partition,offset"),
+        (
+            "orders,0," + "9" * 5_000,
+            "line 1: invalid offset: expected a whole number, but found 5,000 characters",
+        ),
+        ('"a\nb",orders,0,1\nnonsense', "line 3: expected topic,partition,offset"),
+        ('"orders,0,1\norders,1,1', "line 1: expected topic,partition,offset"),
+    ],
+    ids=["long line", "long number", "after a line break", "unclosed quote"],
+)
+def test_a_bad_offsets_file_names_the_line(tmp_path: Path, text: str, message: str) -> None:
+    (file := tmp_path / "offsets.csv").write_text(text)
+    with pytest.raises(ConfigError, match=message):
+        read_offsets(file, ["billing"])
+
+
+@pytest.mark.parametrize(
+    ("line", "message"),
+    [
+        (b"[", "this is an array"),
+        (b'[{"value": "a"}]', "this is an array"),
+        (b'{"value": "gr\xfcn"}', "byte 14 is not valid UTF-8. Save the input as UTF-8"),
+        (b"[" * 100_000, "nested too deeply"),
+        (b'{"offset": ' + b"9" * 5_000 + b"}", "a number with too many digits"),
+    ],
+    ids=["indented array", "array", "windows-1252", "deep", "long number"],
+)
+def test_a_bad_json_line_names_the_cause(line: bytes, message: str) -> None:
+    with pytest.raises(ConfigError, match=message):
+        JsonLineParser().parse_line(line, 1)
+
+
+def test_suspicious_lines_are_written_with_one_note_of_each_kind(capsys: pytest.CaptureFixture[str]) -> None:
+    parser = build_line_parser(
+        as_json=True,
+        key=None,
+        key_separator=None,
+        headers=(),
+        partition=None,
+        keep_partition=True,
+        keep_timestamp=True,
+    )
+    fine = b'{"value": "a", "partition": 0, "timestamp": 1769860800000}'
+    seconds = b'{"value": "a", "partition": 0, "timestamp": 1769860800}'
+    lines = (fine, seconds, seconds, b'{"value": "a"}', b'{"value": "a"}')
+    records = [parser.parse_line(line, number) for number, line in enumerate(lines, 1)]
+    assert [record and record.timestamp_ms for record in records][:2] == [1769860800000, 1769860800]
+    in_seconds, no_partition, no_timestamp = capsys.readouterr().err.splitlines()
+    assert 'line 2: "timestamp" has 10 digits and looks like seconds' in in_seconds
+    assert 'line 4: "partition" is missing' in no_partition
+    assert "line 4: there is no timestamp" in no_timestamp
+
+
+async def test_produce_counts_its_lines_on_a_terminal(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(produce_runner, "_PROGRESS_DELAY_S", 0)
+    monkeypatch.setattr(produce_runner, "_PROGRESS_INTERVAL_S", 0)
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
+    monkeypatch.setattr(os, "isatty", lambda _: False)
+    chunks = [b"", b"a\n" * 1_200]
+    records = produce_runner.InputRecords(TextLineParser(), lambda _: chunks.pop())
+    with produce_runner._showing_progress(records):
+        async with asyncio.timeout(PATIENCE_S):
+            assert len([record async for record in records if record]) == 1_200
+            while "lines read: 1,200" not in capsys.readouterr().err:  # noqa: ASYNC110
+                await asyncio.sleep(0)
+    assert capsys.readouterr().err.isspace(), "the line is erased"
+
+
+def test_a_quoted_version_and_a_no_break_space_are_named(tmp_path: Path) -> None:
+    (file := tmp_path / "plan.json").write_text('{"version": "1", "partitions": []}')
+    with pytest.raises(ConfigError, match="Write 1 without quotes"):
+        read_reassignment_file(file)
+    with pytest.raises(ConfigError, match="no-break space"):
+        _parse_config('theme =\N{NO-BREAK SPACE}"dark"\n', file)
+
+
+@pytest.mark.parametrize(
+    ("value", "message"),
+    [("-1", "To use the brokers' default, omit it"), ("9" * 5_000, "too many digits")],
+    ids=["-1", "long"],
+)
+@pytest.mark.parametrize("field", ["partitions", "replication_factor"])
+def test_a_bad_count_says_what_to_do(field: str, value: str, message: str) -> None:
+    with pytest.raises(click.UsageError, match=message):
+        parse_field_values(OPERATIONS_BY_NAME["create-topic"], {"name": "t", field: value})
+
+
+def test_a_duration_in_months_gets_whole_sentences() -> None:
+    assert "use 5m for five minutes, or 30d for a month. A plain number means seconds." in usage_error(
+        "status --timeout 5M"
+    )
+
+
+def test_a_prefixed_star_points_to_the_literal_wildcard() -> None:
+    entry = AclEntry("User:alice", "Topic", "*", "prefixed", "Read", "Allow")
+    (warning,) = ineffective_acl_warnings(entry)
+    assert "To match all names, use * with the literal pattern type" in warning
+    assert not list(ineffective_acl_warnings(replace(entry, pattern="literal")))
+
+
+def test_only_a_number_that_was_searched_as_text_points_to_the_key_format() -> None:
+    assert "--key-format int64" in str(numeric_key_hint(Filter((KeyIs(b"42"),))))
+    assert numeric_key_hint(Filter((KeyIs(b"c42"), KeyIs((42).to_bytes(8))))) is None
+
+
+@pytest.mark.parametrize(
+    ("password", "note"),
+    [
+        ("s3cret ", "ends with whitespace"),
+        ("s3cret\nuser: ann", "contains a line break"),
+        ("s3cret\N{NO-BREAK SPACE}x", "contains a no-break space"),
+        ("s3cret x", ""),
+    ],
+)
+def test_a_password_file_is_used_unchanged_with_a_note_about_stray_whitespace(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], password: str, note: str
+) -> None:
+    (file := tmp_path / "password").write_text(f"{password}\n")
+    file.chmod(0o600)
+    values = parse_field_values(OPERATIONS_BY_NAME["set-user"], {"user": "ann", "password_file": str(file)})
+    assert values["password"].reveal() == password
+    errors = capsys.readouterr().err
+    assert note in errors
+    assert bool(errors) == bool(note)
+    assert "s3cret" not in errors
