@@ -25,7 +25,7 @@ def syntax_hint(wanted: Filter) -> str | None:
 def numeric_key_hint(wanted: Filter) -> str | None:
     """Return a hint about `--key-format` if the filter compares the key with a number as text, or else None."""
     for condition in wanted.conditions:
-        match condition:
+        match condition.inner if isinstance(condition, c.DecodedKeyCondition) else condition:
             case c.KeyIs(bytes() as key) if key.removeprefix(b"-").isdigit():
                 return (
                     f"the key {key.decode()} was compared as text; if producers use LongSerializer or "

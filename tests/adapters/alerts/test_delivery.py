@@ -308,6 +308,6 @@ async def test_what_is_on_its_way_when_the_watcher_ends_is_not_told_again(
 def test_the_reason_in_an_error_response_is_kept_without_secrets(hook: Webhook) -> None:
     hook.status = 400
     hook.body = b"no channel\n for /hooks/T0123456789?token=s3cret as me:p@ss " + b"x" * 10_000
-    with pytest.raises(AlertRejectedError, match="Bad Request$") as raised:
+    with pytest.raises(AlertRejectedError, match=r"Bad Request$") as raised:
         web(f"http://me:p%40ss@{hook.place}/hooks/T0123456789?token=s3cret").send([ALERT])
     assert raised.value.response == "no channel for /hooks/***?token=*** as me:*** ".ljust(200, "x")

@@ -8,6 +8,7 @@ import shlex
 import sys
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import click
 import pytest
@@ -22,7 +23,7 @@ from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.records.filters.conditions import KeyIs
+from ktui.adapters.records.filters.conditions import DecodedKeyCondition, KeyIs
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.hints import numeric_key_hint
 from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
@@ -185,6 +186,7 @@ def test_a_prefixed_star_points_to_the_literal_wildcard() -> None:
 
 def test_only_a_number_that_was_searched_as_text_points_to_the_key_format() -> None:
     assert "--key-format int64" in str(numeric_key_hint(Filter((KeyIs(b"42"),))))
+    assert numeric_key_hint(Filter((DecodedKeyCondition(KeyIs(b"42"), Mock(), Mock()),)))
     assert numeric_key_hint(Filter((KeyIs(b"c42"), KeyIs((42).to_bytes(8))))) is None
 
 

@@ -19,6 +19,7 @@ from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_change_result, print_lines
 from ktui.tui.text.sanitise import safe
 
+_DRY_RUN_NOTE = "note: nothing was changed, because this is a dry run."
 _SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
 _ALWAYS_REPORTED = frozenset({ChangeStage.LOST, ChangeStage.INTERRUPTED})
 
@@ -71,7 +72,7 @@ async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> i
     for fact in plan.facts:
         print_message(fact)
     _print_objections(plan)
-    print_error(f"note: nothing was changed; {then}")
+    print_error(_DRY_RUN_NOTE if operator.is_dry_run else f"note: nothing was changed; {then}")
     return ExitCode.DONE
 
 
@@ -81,7 +82,7 @@ def report_dry_run(plans: Sequence[ChangePlan], tells: Callable[[str], None] = p
         for line in (f"Would send {plan.request}", *plan.facts):
             tells(safe(line))
         _print_objections(plan)
-    print_error("note: nothing was changed, because this is a dry run.")
+    print_error(_DRY_RUN_NOTE)
     return ExitCode.DONE
 
 
