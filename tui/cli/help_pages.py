@@ -61,7 +61,7 @@ class CliCommand(click.Command):
             return args
         from ktui.tui.cli.kafka_flags import translate_kafka_flags
 
-        return translate_kafka_flags(ctx, args)
+        return translate_kafka_flags(ctx, command_path(ctx), args)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         options = [param for param in self.get_params(ctx) if isinstance(param, click.Option)]

@@ -12,7 +12,6 @@ from typing import Final, NamedTuple
 
 import click
 
-from ktui.tui.cli.help_pages import command_path
 from ktui.tui.cli.kafka_hints import equivalent_hint
 
 
@@ -54,7 +53,8 @@ def _start_offset(offset: str) -> list[_Token]:
 
 def _config_pairs(text: str) -> list[_Token]:
     """Translate `k1=v1,k2=[v2,v3]` into one argument per config. The error omits the text, which may hold secrets."""
-    tokens, position = [], 0
+    tokens: list[_Token] = []
+    position = 0
     while position < len(text) or not tokens:
         pair = _CONFIG_PAIR.match(text, position)
         if pair is None:
@@ -122,10 +122,11 @@ _ENTITY_RULES: Final = {
 """The rules that collect the entity flags of kafka-configs, which `_resolve_entities` then combines."""
 
 
-def translate_kafka_flags(context: click.Context, args: Sequence[str]) -> list[str]:
+def translate_kafka_flags(context: click.Context, path: str, args: Sequence[str]) -> list[str]:
     """Return the arguments with the flags of Kafka's tools replaced. Other unknown flags are left to click.
 
-    Raises UsageError for a flag or value that is not accepted but has a known equivalent.
+    `path` names the context's command, such as `topic list`. Raises UsageError for a flag or value that is not
+    accepted but has a known equivalent.
     """
     options = {
         flag: option
@@ -133,7 +134,7 @@ def translate_kafka_flags(context: click.Context, args: Sequence[str]) -> list[s
         if isinstance(option, click.Option)
         for flag in (*option.opts, *option.secondary_opts)
     }
-    rules, remaining, tokens = _rules_for(context, options), list(reversed(args)), list[_Token]()
+    rules, remaining, tokens = _rules_for(context, path, options), list(reversed(args)), list[_Token]()
     while remaining and remaining[-1] != "--":
         word = remaining.pop()
         flag = word.partition("=")[0]
@@ -146,19 +147,21 @@ def translate_kafka_flags(context: click.Context, args: Sequence[str]) -> list[s
             if has_next and not remaining:
                 raise click.UsageError(f"Option '{word}' requires an argument.", context)
             tokens.append(_Token(word, remaining.pop() if has_next else None))
-        elif hint := equivalent_hint(context, flag, args):
+        elif hint := equivalent_hint(context.command, path, flag, args):
             raise click.UsageError(f"No such option '{flag}'. {hint}", context)
         elif flag in rules:
             tokens += _apply_rule(context, rules[flag], word, remaining, options)
         else:
             tokens.append(_Token(word))
     tokens += (_Token("", word) for word in reversed(remaining[:-1]))
-    return _format_tokens(list(_resolve_entities(context, tokens, options)))
+    return _format_tokens(
+        list(_resolve_entities(context, tokens, options)) if "--entity-type" in rules else tokens
+    )
 
 
-def _rules_for(context: click.Context, options: Mapping[str, click.Option]) -> dict[str, _Rule]:
+def _rules_for(context: click.Context, path: str, options: Mapping[str, click.Option]) -> dict[str, _Rule]:
     """Return the rules for the context's command, by flag."""
-    path, command = command_path(context), context.command
+    command = context.command
     rules = {alias: _renamed(flag) for alias, flag in _SHARED_ALIASES.items() if flag in options}
     first = next((param for param in command.get_params(context) if isinstance(param, click.Argument)), None)
     placeholder = "" if first is None else (first.metavar or "").lstrip("[")
@@ -202,9 +205,6 @@ def _resolve_entities(
     context: click.Context, tokens: Sequence[_Token], options: Mapping[str, click.Option]
 ) -> Iterator[_Token]:
     """Yield the tokens with each entity type and name joined into one option. As in Kafka, they pair up in order."""
-    if "--entity-type" not in _rules_for(context, options):
-        yield from tokens
-        return
     kinds = [token.value or "" for token in tokens if token.flag == "--entity-type"]
     names = [token.value for token in tokens if token.flag == "--entity-name"]
     if len(kinds) != len(names):

@@ -7,8 +7,6 @@ from typing import Final
 
 import click
 
-from ktui.tui.cli.help_pages import command_path
-
 _PARTITION_FILTERS: Final = (
     "--under-replicated-partitions", "--unavailable-partitions", "--under-min-isr-partitions",
     "--at-min-isr-partitions",
@@ -96,9 +94,8 @@ _ACTION_COMMANDS: Final = {
 """The subcommands for the action flags that have a different name in ktui."""
 
 
-def equivalent_hint(context: click.Context, flag: str, args: Sequence[str]) -> str | None:
+def equivalent_hint(command: click.Command, path: str, flag: str, args: Sequence[str]) -> str | None:
     """Return a sentence that names the equivalent of an unknown flag, or None. `args` are all of the arguments."""
-    command, path = context.command, command_path(context)
     if not path or not isinstance(command, click.Group):
         return HINTS.get(path, {}).get(flag)
     actions = (
