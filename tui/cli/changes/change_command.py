@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Awaitable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Coroutine, Iterable, Iterator, Mapping, Sequence
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
@@ -103,10 +103,12 @@ class ChangeCommand(StrictCommand):
             )
         )
 
-    async def finish(self, applying: Awaitable[int], given: Mapping[str, Any]) -> int:
-        """Await the change and return the exit code. A subclass may accept errors that the options in `given` allow."""
+    def finish(
+        self, applying: Coroutine[Any, Any, int], given: Mapping[str, Any]
+    ) -> Coroutine[Any, Any, int]:
+        """Return the coroutine that applies the change. A subclass may wrap it to accept errors that `given` allows."""
         del given
-        return await applying
+        return applying
 
     def _generate_parameters(self, field: Field) -> Iterable[click.Parameter]:
         """Return the custom click parameters for the field, or else the generated ones."""
