@@ -95,8 +95,9 @@ def decode_versions(body: bytes) -> dict[int, VersionRange]:
         error, count = struct.unpack_from(">hi", body)
         if error:
             raise ProtocolError(f"ApiVersions failed with error {error}")
-        if count < 0 or len(body) != 6 + 6 * count:
+        end = 6 + 6 * count
+        if count < 0 or len(body) < end:
             raise ProtocolError("malformed ApiVersions response")
-        return {key: VersionRange(low, high) for key, low, high in struct.iter_unpack(">hhh", body[6:])}
+        return {key: VersionRange(low, high) for key, low, high in struct.iter_unpack(">hhh", body[6:end])}
     except struct.error as error_:
         raise ProtocolError("truncated ApiVersions response") from error_

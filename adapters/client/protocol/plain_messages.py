@@ -53,7 +53,7 @@ class WireMessage(NamedTuple):
         """Decode a response body. Raises ValueError, IndexError or struct.error if it is malformed."""
         wire = WireReader(data, is_flexible=version >= self.flexible_from)
         response = _read_fields(self.answer, wire, version)
-        wire.end()
+        wire.end_response()
         response.__version__ = version
         return response
 

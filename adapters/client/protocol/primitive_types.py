@@ -6,12 +6,16 @@ ProtocolError.
 
 from __future__ import annotations
 
+import logging
 import struct
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import lru_cache
 from typing import Final
 
 from ktui.adapters.common.errors import ProtocolError
+
+log = logging.getLogger(__name__)
 
 _INT16: Final = struct.Struct(">h")
 _INT32: Final = struct.Struct(">i")
@@ -27,6 +31,12 @@ def decoding(what: str) -> Iterator[None]:
         yield
     except (IndexError, struct.error, ValueError, OverflowError) as error:
         raise ProtocolError(f"{what}: malformed response ({error})") from error
+
+
+@lru_cache(maxsize=16)
+def log_trailing_bytes(count: int) -> None:
+    """Log that bytes followed a complete response. The cache keeps every poll from logging that again."""
+    log.info("ignoring %d trailing %s after a complete response", count, "byte" if count == 1 else "bytes")
 
 
 def uvarint(data: bytes, position: int) -> tuple[int, int]:
@@ -138,6 +148,13 @@ class WireReader:
         """Raise ValueError unless all bytes have been read."""
         if self.position != len(self.data):
             raise ValueError(f"{len(self.data) - self.position} bytes are left over")
+
+    def end_response(self) -> None:
+        """Finish reading a response. Trailing bytes are ignored, as other Kafka clients ignore them."""
+        if self.position > len(self.data):
+            raise ValueError("the response is truncated")
+        if self.position < len(self.data):
+            log_trailing_bytes(len(self.data) - self.position)
 
 
 _ONE_BYTE_VARINTS: Final = [bytes((value,)) for value in range(0x80)]

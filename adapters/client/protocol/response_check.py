@@ -11,7 +11,7 @@ from dataclasses import fields
 from functools import lru_cache
 from typing import Any, Final, NamedTuple, get_args, get_origin
 
-from ktui.adapters.client.protocol.primitive_types import uvarint
+from ktui.adapters.client.protocol.primitive_types import log_trailing_bytes, uvarint
 
 Skipper = Callable[[bytes, int], int]
 """A function that takes a value's position and returns the position after it.
@@ -46,12 +46,10 @@ class _Field(NamedTuple):
 
 
 def check_lengths(cls: Any, data: bytes) -> None:
-    """Raise ValueError or IndexError unless the data has the exact layout of one entity of this kio class."""
+    """Raise ValueError or IndexError unless the data starts with a complete entity of this kio class."""
     end = _entity_skipper(cls)(data, 0)
-    if end != len(data):
-        raise ValueError(
-            f"{len(data) - end} bytes are left over" if end < len(data) else "the response is truncated"
-        )
+    if end < len(data):
+        log_trailing_bytes(len(data) - end)
 
 
 @lru_cache(maxsize=512)

@@ -162,7 +162,7 @@ def decode(version: int, data: bytes) -> FetchResponse:
             parts += [_read_partition(reader, version) for _ in range(reader.array_length(item_bytes=22))]
             reader.tags()
         reader.tags()
-        reader.end()
+        reader.end_response()
     return FetchResponse(data, throttle_ms, error, tuple(parts))
 
 

@@ -73,7 +73,7 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
             directory = yield from _read_directory(wire, version, sizes, pace)
             directories.append(directory)
         wire.tags()
-        wire.end()
+        wire.end_response()
     raise_for_code(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
     if not directories:
         # A broker always has a directory. Before version 3, an empty list means a missing permission.

@@ -90,7 +90,7 @@ class _SettingsDecoder:
             if not self._read_cached_topic():
                 self._read_topic()
         wire.tags()
-        wire.end()
+        wire.end_response()
         return self._response
 
     def _read_cached_topic(self) -> bool:

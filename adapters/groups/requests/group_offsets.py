@@ -93,7 +93,7 @@ def decode_offsets(
                 found[name] = yield from _read_group(wire, version, name)
                 wire.tags()
         wire.tags()
-        wire.end()
+        wire.end_response()
     return found
 
 

@@ -65,7 +65,7 @@ def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupLi
                 yield
                 pace.restart()
         wire.tags()
-        wire.end()
+        wire.end_response()
     raise_for_code(code)
     return tuple(found)
 

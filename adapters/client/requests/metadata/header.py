@@ -55,6 +55,6 @@ def read_trailer(wire: WireReader, layout: MetadataLayout, header: MetadataHeade
         header = replace(header, cluster_operations=decode_authorized_operations(wire.int32()))
     code = wire.int16() if layout.has_error else 0
     wire.tags()
-    wire.end()
+    wire.end_response()
     raise_for_code(code)
     return header

@@ -132,7 +132,7 @@ class _TableBuilder:
                 yield
                 pace.restart()
         wire.tags()
-        wire.end()
+        wire.end_response()
         self._has_tags = True
 
     def _column(self, number: int) -> list[int]:

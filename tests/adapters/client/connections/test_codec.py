@@ -94,8 +94,7 @@ def test_true_answers_pass_and_cut_off_ones_do_not(
     for end in range(len(data)):
         with pytest.raises(ProtocolError):
             codec.decode(data[:end])
-    with pytest.raises(ProtocolError, match="left over"):
-        codec.decode(data + b"\0")
+    assert codec.decode(data + b"\0") == codec.decode(data)
 
 
 @pytest.mark.parametrize(("api_key", "version", "values"), SAMPLES)
@@ -131,8 +130,9 @@ def test_lengths_are_checked_against_the_class() -> None:
     from kio.schema.delete_topics.v1.response import DeleteTopicsResponse
 
     check_lengths(DeleteTopicsResponse, bytes(8))
-    with pytest.raises(ValueError, match="left over"):
-        check_lengths(DeleteTopicsResponse, bytes(9))
+    check_lengths(DeleteTopicsResponse, bytes(9))
+    with pytest.raises(ValueError, match="truncated"):
+        check_lengths(DeleteTopicsResponse, bytes(7))
 
 
 def test_kio_is_imported_when_needed_only() -> None:

@@ -49,7 +49,6 @@ def test_versions() -> None:
         b"\0\0\0",
         versions_body({}, error=35),
         versions_body({3: (0, 1)})[:-1],
-        versions_body({}) + b"x",
         b"\0\0\xff\xff\xff\xff",
         b"\0\0\x7f\xff\xff\xff",
     ],
@@ -57,3 +56,7 @@ def test_versions() -> None:
 def test_versions_that_are_not(body: bytes) -> None:
     with pytest.raises(ProtocolError, match="ApiVersions"):
         decode_versions(body)
+
+
+def test_bytes_after_the_versions_are_ignored() -> None:
+    assert decode_versions(versions_body({3: (0, 1)}) + b"x") == {3: (0, 1)}

@@ -92,8 +92,7 @@ def test_a_broken_answer_is_none(version: int) -> None:
     for end in range(len(data)):
         with pytest.raises(ProtocolError):
             decode_response(version, data[:end])
-    with pytest.raises(ProtocolError):
-        decode_response(version, data + b"\0")
+    assert decode_response(version, data + b"\0") == decode_response(version, data)
 
 
 def test_topics_that_are_set_alike_cost_next_to_nothing() -> None:

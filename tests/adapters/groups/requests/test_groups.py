@@ -244,12 +244,12 @@ def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> N
             oracle, _ = entity_reader(load_response_schema(OFFSETS, version))(bytes(broken), 0)
         except (ProtocolError, SerialError, ValueError):
             continue
-        for group in getattr(oracle, "groups", (oracle,)):
+        for group in getattr(oracle, "groups", (oracle,)) or ():  # ktui reads a null array as empty.
             one = told[getattr(group, "group_id", "a")]
             known = {
                 (topic.name, part.partition_index): Committed(part.committed_offset)
-                for topic in group.topics
-                for part in topic.partitions
+                for topic in group.topics or ()
+                for part in topic.partitions or ()
                 if not part.error_code and part.committed_offset >= 0
             }
             assert isinstance(one, RequestError) if group.error_code else one == known

@@ -211,9 +211,13 @@ def test_a_broken_answer_leaves_all_as_it_was() -> None:
     other = answer(LATEST, [topic("a", 3, leader=2), topic("c", 3)])
     with pytest.raises(ProtocolError):
         whole(decoder, other[:-1])
-    with pytest.raises(ProtocolError):
-        whole(decoder, other + b"\0")
     assert whole(decoder, good).changed == []
+
+
+def test_trailing_bytes_are_ignored() -> None:
+    decoder, good = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
+    assert [state.name for state in whole(decoder, good + b"\0").changed] == ["a", "b"]
+    assert whole(decoder, good + b"\xff\xff").changed == []
 
 
 def test_an_error_of_the_whole_answer_leaves_all_as_it_was() -> None:

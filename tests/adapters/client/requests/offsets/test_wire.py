@@ -91,7 +91,7 @@ def test_broken_bytes_are_refused_or_read_as_kio_does(version: int) -> None:
 def test_a_cut_off_answer_is_never_taken(version: int) -> None:
     data = answer(version, random_topics(random.Random(7), 3))
     assert all(decoded(version, data[:end]) is None for end in range(len(data)))
-    assert decoded(version, data + b"\0") is None
+    assert as_rows(decoded(version, data + b"\0").answer) == as_rows(decoded(version, data).answer)
 
 
 def test_tagged_fields_are_passed_over() -> None:
