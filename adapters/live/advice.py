@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
     ZooKeeperConnectError,
 )
+from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FILES
 
 _ADVICE_BY_STEP: Final = {
     ConnectStep.NAME: "check the host name and this machine's DNS settings",
@@ -48,6 +49,7 @@ _ADVERTISED_ADDRESS_ADVICE: Final = (
     "ssh:HOST"
 )
 _ADVICE_BY_TEXT: Final = (
+    (TOO_MANY_OPEN_FILES, OPEN_FILES_ADVICE),
     *_TUNNEL_ADVICE,
     (
         "belongs to cluster",
@@ -94,6 +96,7 @@ _ZOOKEEPER_ADVICE_BY_STEP: Final = {
     ),
 }
 _ZOOKEEPER_ADVICE_BY_TEXT: Final = (
+    (TOO_MANY_OPEN_FILES, OPEN_FILES_ADVICE),
     *_TUNNEL_ADVICE,
     ("chroot", "use the chroot path from the end of the brokers' zookeeper.connect"),
     ("client certificate", "set zookeeper.ssl.keystore.location (PEM) in the --zk-config file"),

@@ -9,13 +9,13 @@ from __future__ import annotations
 
 import contextlib
 import os
-import resource
 import subprocess
 import tempfile
 import threading
 from pathlib import Path
 from typing import ClassVar, Final
 
+from ktui.adapters.common.open_files import raise_open_file_limit
 from ktui.aliases import method_aliases
 
 _SCRIPT: Final = """
@@ -37,19 +37,6 @@ _MAX_TEMP_DIR_LENGTH: Final = 60
 """The longest usable path of the temporary directory. Unix socket paths are limited to about 100 bytes, and ssh
 needs some of them.
 """
-_MAX_OPEN_FILES: Final = 16_384
-
-
-def _raise_open_file_limit() -> None:
-    """Raise the soft limit on open files.
-
-    Each tunnel process takes four descriptors, so the usual 1,024 is enough for only a few dozen brokers.
-    """
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    limit = _MAX_OPEN_FILES if hard == resource.RLIM_INFINITY else min(_MAX_OPEN_FILES, hard)
-    if soft != resource.RLIM_INFINITY and soft < limit:
-        with contextlib.suppress(OSError, ValueError):
-            resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
 
 
 @method_aliases(here="instance", keep="register", let_go="unregister")
@@ -60,7 +47,7 @@ class ProcessWatchdog:
     """
 
     def __init__(self) -> None:
-        _raise_open_file_limit()
+        raise_open_file_limit()  # Each tunnel process takes four descriptors.
         temp_dir = tempfile.gettempdir()
         self.folder = Path(
             tempfile.mkdtemp(

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.open_files import raise_open_file_limit
 from ktui.adapters.live.feed import Feed
 from ktui.aliases import method_aliases
 from ktui.tui.clusters.summary import ClusterSummary
@@ -23,6 +24,7 @@ class KnownClusters:
 
     def __init__(self, config: Config, *, is_read_only: bool = False) -> None:
         """Create an empty registry. `is_read_only` is `--read-only`, the only option that applies to all clusters."""
+        raise_open_file_limit()
         self.config = config
         self.by_name: dict[str, WatchedCluster] = {}
         self.on_news: Callable[[], None] = lambda: None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import socket
 import ssl
 import string
@@ -12,6 +13,7 @@ from ktui.adapters.authentication.certificate_validity import client_certificate
 from ktui.adapters.authentication.oauth import TokenError
 from ktui.adapters.authentication.security import PasswordLogin, Security
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
+from ktui.adapters.common.open_files import TOO_MANY_OPEN_FILES
 from ktui.adapters.tunnels.tunnel import TunnelError
 
 _NOT_TLS = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNEXPECTED_MESSAGE", "HTTP_REQUEST"})
@@ -66,6 +68,8 @@ def describe_connect_error(
         return ConnectStep.CONNECT, str(error)
     if isinstance(error, ssl.SSLError):
         return ConnectStep.TLS, _describe_tls_error(error, security)
+    if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
+        return ConnectStep.CONNECT, TOO_MANY_OPEN_FILES
     if step is ConnectStep.NAME:
         return step, _describe_dns_error(error)
     if isinstance(error, UnexpectedBytesError):
@@ -102,7 +106,7 @@ def describe_sasl_error(error: BaseException, security: Security, offered: Seque
             return f"{mechanism} is not enabled on this listener (enabled: {listed})"
         case 34:
             return f"this listener does not use SASL, but security.protocol is {security.protocol}"
-        case errno if errno == SASL_AUTHENTICATION_FAILED:
+        case code if code == SASL_AUTHENTICATION_FAILED:
             message = error.args[0] if error.args else None
             reason = printable(message) if isinstance(message, str) and message else "authentication failed"
             return reason + (_ENCODING_HINT if isinstance(login, PasswordLogin) and login.other else "")

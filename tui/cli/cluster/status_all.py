@@ -5,6 +5,7 @@ first.
 from __future__ import annotations
 
 import asyncio
+import errno
 import logging
 import time
 from collections.abc import Iterator, Sequence
@@ -18,6 +19,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, ConfigError, PromptRequiredError
+from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FILES, raise_open_file_limit
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster
 from ktui.adapters.live.problem_detector import ProblemDetector
@@ -61,6 +63,11 @@ _TITLES: Final = (
 )
 _STATES: Final = ("red", "amber", "unknown", "partly known", "well")
 """The cluster states in output order."""
+MAX_CONCURRENT_CHECKS: Final = 32
+"""The number of clusters that are checked at once. With many more, they would time out while waiting for the CPU."""
+_FILES_PER_CLUSTER: Final = 32
+"""The number of connections to allow for: a few per broker, in a cluster of typical size."""
+_OUT_OF_FILES: Final = f"{TOO_MANY_OPEN_FILES}; {OPEN_FILES_ADVICE}"
 
 
 @method_aliases(tell="record_result")
@@ -140,13 +147,16 @@ def run_all_profiles(given: dict[str, Any]) -> NoReturn:
 
 
 async def _report_all(clusters: Sequence[ProfileStatus], given: dict[str, Any]) -> int:
-    """Check all clusters concurrently, print the results and return the exit code.
+    """Check all clusters, a limited number at a time, print the results and return the exit code.
 
     With `--watch`, only the first output waits for the clusters to respond.
     """
     watch_s = given["watch_s"]
+    slots = asyncio.Semaphore(
+        max(1, min(MAX_CONCURRENT_CHECKS, raise_open_file_limit() // _FILES_PER_CLUSTER))
+    )
     tasks: list[asyncio.Task[Any]] = [
-        asyncio.create_task(_check_profile(status, given)) for status in clusters
+        asyncio.create_task(_check_in_turn(status, given, slots)) for status in clusters
     ]
     try:
         first_results = [asyncio.create_task(status.is_told.wait()) for status in clusters]
@@ -172,6 +182,16 @@ async def _report_all(clusters: Sequence[ProfileStatus], given: dict[str, Any]) 
         await asyncio.wait(tasks, timeout=1.0)
 
 
+async def _check_in_turn(status: ProfileStatus, given: dict[str, Any], slots: asyncio.Semaphore) -> None:
+    """Check a profile once a slot is free, which is when its timeout starts.
+
+    The slot is held until the connections are closed, or with `--watch` until the first result.
+    """
+    async with asyncio.TaskGroup() as group, slots:
+        check = group.create_task(_check_profile(status, given))
+        await (check if given["watch_s"] is None else status.is_told.wait())
+
+
 async def _check_profile(status: ProfileStatus, given: dict[str, Any]) -> None:
     """Connect to a profile's cluster and check it, storing the results or the error in `status`."""
     try:
@@ -186,6 +206,9 @@ async def _check_profile(status: ProfileStatus, given: dict[str, Any]) -> None:
     except AdapterError as error:
         status.record_result(None, _failure_reason(error))
     except Exception as error:  # The other clusters are still reported.
+        if isinstance(error, OSError) and error.errno == errno.EMFILE:  # a module could not be imported
+            status.record_result(None, _OUT_OF_FILES)
+            return
         log.exception("could not check %s", status.profile.name)
         status.record_result(
             None, f"unexpected {type(error).__name__}. Run ktui status -p {status.profile.name} for details"
@@ -207,6 +230,11 @@ async def _poll_cluster(
         else:
             if (silence := cluster.connection_error) is not None:
                 status.record_result(None, _failure_reason(silence, cluster.target))
+            elif any(
+                TOO_MANY_OPEN_FILES in fault.reason
+                for fault in (*report.snapshot.faults, *report.groups.faults)
+            ):
+                status.record_result(None, _OUT_OF_FILES)
             elif (unreachable := unreachable_listeners(report.wrong)) is not None:
                 status.record_result(None, f"{unreachable.reason}; try: {shell_step(unreachable)}")
             else:

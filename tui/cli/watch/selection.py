@@ -12,6 +12,7 @@ from typing import Any, Final
 from ktui.adapters.alerts.receivers import Receiver, WebReceiver
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.open_files import raise_open_file_limit
 from ktui.frozen import frozen
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.console import primary_address
@@ -90,6 +91,7 @@ def select_watch_targets(
         raise ConfigError(
             f"no cluster to watch. Specify brokers with -b HOST:PORT, or add a profile to {config.file}"
         )
+    raise_open_file_limit()
     return [
         WatchTarget(profile.name, partial(_reload_connection_config, profile, given["timeout_s"]), profile)
         for profile in profiles

@@ -1,0 +1,28 @@
+"""Manages the process's limit on open files, which every connection counts against."""
+
+from __future__ import annotations
+
+import contextlib
+import resource
+from typing import Final
+
+TOO_MANY_OPEN_FILES: Final = "too many open files"
+"""The reason of a connection failure that this machine's limit caused, and not the server."""
+OPEN_FILES_ADVICE: Final = "raise this machine's limit on open files (ulimit -n)"
+_MAX_OPEN_FILES: Final = 16_384
+
+
+def raise_open_file_limit() -> int:
+    """Raise the soft limit on open files as far as is allowed and useful, and return how many can be open.
+
+    The default of 256 on macOS is enough for only a dozen clusters, or a dozen tunnelled brokers.
+    """
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft == resource.RLIM_INFINITY:
+        return _MAX_OPEN_FILES
+    limit = _MAX_OPEN_FILES if hard == resource.RLIM_INFINITY else min(_MAX_OPEN_FILES, hard)
+    if soft < limit:
+        with contextlib.suppress(OSError, ValueError):
+            resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
+            return limit
+    return soft
