@@ -13,6 +13,7 @@ from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_add
 from typing import Final
 
 from ktui.adapters.acls.model import ANY_HOST
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 
 _FIRST_WITH_CIDR: Final = (4, 4)
@@ -23,7 +24,7 @@ _LEADING_ZEROS: Final = re.compile(r"\b0+(?=[0-9])")
 
 def cluster_supports_cidr(snapshot: ClusterSnapshot) -> bool | None:
     """Return whether the running brokers match CIDR ranges, or None if that is unknown or they differ."""
-    if snapshot.mode is Mode.ZOOKEEPER:
+    if snapshot.mode is Mode.ZOOKEEPER and not snapshot.is_compatible_server:
         return False
     releases = (broker.version for broker in snapshot.brokers if broker.state is BrokerState.UP)
     return supports_cidr(snapshot.metadata_version, releases)
@@ -31,9 +32,12 @@ def cluster_supports_cidr(snapshot: ClusterSnapshot) -> bool | None:
 
 def supports_cidr(metadata_version: str | None, releases: Iterable[str | None]) -> bool | None:
     """Return whether brokers of these releases match CIDR ranges, or None if that is unknown or they differ."""
+    distinct = set(releases)
+    if KAFKA_COMPATIBLE in distinct:  # its metadata version says nothing about its authorizer
+        return None
     if _release_supports_cidr(metadata_version):  # no broker can be older than the metadata version
         return True
-    results = set(map(_release_supports_cidr, releases))
+    results = set(map(_release_supports_cidr, distinct))
     return results.pop() if len(results) == 1 else None
 
 

@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.alerts.model import BLIND, Sighting
 from ktui.adapters.cluster.disks import growth, reassignment_progress
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, PartitionHealth
-from ktui.adapters.cluster.model import HIDDEN_TOPICS, MIN_ISR, NOT_REPORTED, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import HIDDEN_TOPICS, MIN_ISR, BrokerState, ClusterSnapshot
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
@@ -145,10 +145,11 @@ def blind_sighting(reason: str) -> Sighting:
 def partly_blind_sightings(picture: ClusterState) -> Iterator[Sighting]:
     """Yield a sighting for each part of the cluster that cannot be checked completely."""
     unknown = set(picture.problems.not_known)
-    if all(fault.reason.endswith(NOT_REPORTED) for fault in picture.snapshot.faults if fault.what == MIN_ISR):
-        unknown.discard(
-            MIN_ISR
-        )  # An alert about a setting that the server does not have could never be resolved.
+    # An alert about data that the server does not offer could never be resolved.
+    if all(fault.is_unsupported for fault in picture.snapshot.faults if fault.what == MIN_ISR):
+        unknown.discard(MIN_ISR)
+    if picture.groups.is_unsupported:
+        unknown.discard("groups")
     for part, gaps in PARTS.items():
         if not unknown.isdisjoint(gaps):
             is_explained = bool(

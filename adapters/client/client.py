@@ -289,20 +289,22 @@ class KafkaClient:
 
         KRaft brokers forward requests to the controller, so any broker will do. A server that looks like KRaft but
         does not forward responds with NOT_CONTROLLER. The controller that Metadata names is then used, as it always
-        is in ZooKeeper mode.
+        is in ZooKeeper mode. A server of neither mode may have no controller at all, and then any broker will do.
         """
         versions = await before_change(api_versions(self._any_link(Lane.READ)))
-        is_forwarded = detect_mode(versions) in (Mode.KRAFT, Mode.MIGRATING)
+        mode = detect_mode(versions)
 
         async def attempt(number: int) -> T:
             """Send the request once: through any broker on the first KRaft attempt, and otherwise to the controller."""
-            if is_forwarded and not number:
+            if mode in (Mode.KRAFT, Mode.MIGRATING) and not number:
                 return await send(self._any_link(Lane.ADMIN, timeout_s))
             header = await before_change(self.metadata())
             controller = header.controller_id
-            if controller is None or all(broker.id != controller for broker in header.brokers):
-                raise NoResponseError("The cluster has no active controller. Nothing was sent.")
-            return await send(self._link(controller, Lane.ADMIN, timeout_s))
+            if controller is not None and any(broker.id == controller for broker in header.brokers):
+                return await send(self._link(controller, Lane.ADMIN, timeout_s))
+            if mode is Mode.UNKNOWN:
+                return await send(self._any_link(Lane.ADMIN, timeout_s))
+            raise NoResponseError("The cluster has no active controller. Nothing was sent.")
 
         return await _retry(attempt, CONTROLLER_MOVED, timeout_s)
 

@@ -1,7 +1,8 @@
 """Determines how brokers treat a min.insync.replicas that exceeds a partition's replica count.
 
 Since Kafka 3.7, brokers cap it at the replica count (KAFKA-15583, `effectiveMinIsr` in
-kafka.cluster.Partition). Older brokers reject every acks=all write to such a partition.
+kafka.cluster.Partition). Older brokers reject every acks=all write to such a partition. What a
+Kafka-compatible server does is unknown.
 """
 
 from __future__ import annotations
@@ -9,6 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from typing import Final
+
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 
 _FIRST_LENIENT_RELEASE: Final = (3, 7)
 _RELEASE_PATTERN: Final = re.compile(r"(\d+)\.(\d+)")
@@ -31,3 +34,11 @@ def any_strict_min_isr(releases: Iterable[str | None]) -> bool:
     During an upgrade any broker may be the leader, so the oldest release decides.
     """
     return any(map(has_strict_min_isr, releases))
+
+
+def min_isr_strictness(releases: Iterable[str | None]) -> bool | None:
+    """Return `any_strict_min_isr`, or None if no release is known or a server is only Kafka-compatible."""
+    distinct = set(releases) - {None}
+    if any_strict_min_isr(distinct):
+        return True
+    return None if KAFKA_COMPATIBLE in distinct or not distinct else False

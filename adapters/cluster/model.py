@@ -12,8 +12,9 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE, is_unsupported_reason
 from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
-from ktui.adapters.cluster.min_isr import any_strict_min_isr
+from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.frozen import frozen
 
@@ -54,12 +55,17 @@ class Broker:
     may know it.
     """
     version: str | None = None
-    """The Kafka release or range of releases, inferred from the broker's responses."""
+    """The Kafka release or range of releases, inferred from the broker's responses, or `KAFKA_COMPATIBLE`."""
     registered_at: float | None = None
     """The time when the broker registered in ZooKeeper, by the cluster's clock."""
     epoch: int | None = None
     """The broker epoch, which is unique per registration: a metadata log offset, or the czxid of the broker's znode.
     """
+
+    @property
+    def release(self) -> str | None:
+        """Return the Apache Kafka release, or None if it is unknown or the server is only compatible."""
+        return None if self.version == KAFKA_COMPATIBLE else self.version
 
 
 @frozen
@@ -152,8 +158,6 @@ ZOOKEEPER_NOT_RESPONDING: Final = "ZooKeeper is not responding; "
 """The prefix of the `NO_ZOOKEEPER` failure's reason if ZooKeeper has responded before."""
 MIN_ISR: Final = "min.insync.replicas"
 """The `what` of the failure reported when topic configs cannot be read."""
-NOT_REPORTED: Final = "the server does not report this setting"
-"""The suffix of the `MIN_ISR` failure's reason on servers that have no min.insync.replicas."""
 REASSIGNMENTS: Final = "reassignments"
 """The `what` of the failure reported when reassignments cannot be listed."""
 VERSIONS: Final = "broker versions"
@@ -185,6 +189,11 @@ class ReadFailure:
     """For a warning, the time when the failure will begin."""
     is_urgent: bool = False
     """Whether `until` is near."""
+
+    @property
+    def is_unsupported(self) -> bool:
+        """Return whether the server does not offer this data at all. The data is unknown, but nothing is broken."""
+        return not self.blocks and is_unsupported_reason(self.reason)
 
 
 @frozen
@@ -268,6 +277,16 @@ class ClusterSnapshot:
         return next((broker for broker in self.brokers if broker.id == broker_id), None)
 
     @property
+    def is_compatible_server(self) -> bool:
+        """Return whether a broker speaks the Kafka protocol, but matches no Apache Kafka release."""
+        return any(broker.version == KAFKA_COMPATIBLE for broker in self.brokers)
+
+    @property
+    def is_controller_unsupported(self) -> bool:
+        """Return whether the controller is unknown because this is a compatible server that never reports one."""
+        return self.is_compatible_server and is_unsupported_reason(self.controller_reason)
+
+    @property
     def sees_no_topic(self) -> bool:
         """Return whether no topics are visible, possibly because of missing permissions."""
         return not len(self.topics) and any(
@@ -307,9 +326,17 @@ class ClusterSnapshot:
         A full ISR proves that a partition is neither, unless a broker may require more replicas than there are.
         """
         is_unread = any(fault.what == MIN_ISR for fault in self.faults)
-        if is_unread and any_strict_min_isr(broker.version for broker in self.brokers):
+        if is_unread and min_isr_strictness(broker.version for broker in self.brokers) is not False:
             return False
-        return not (self.topics.health.unjudged or self.topics.health.without_replicas)
+        health = self.topics.health
+        return not (health.unjudged or health.without_replicas or self.has_ambiguous_min_isr)
+
+    @property
+    def has_ambiguous_min_isr(self) -> bool:
+        """Return whether a min.insync.replicas exceeds the replica count on a server that may or may not cap it."""
+        return self.is_compatible_server and any(
+            0 < (topic.replication_factor or 0) < (topic.settings.min_isr or 0) for topic in self.topics
+        )
 
     @property
     def knows_replicas(self) -> bool:

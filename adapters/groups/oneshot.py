@@ -15,7 +15,7 @@ from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestError
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError, RequestError
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.history.commit_patterns import CommitPatternQueue, ReadCommitPatterns
 from ktui.adapters.groups.jobs import JobKind
@@ -228,8 +228,10 @@ def offline_group_message(name: str) -> str:
     return f"cannot read group {name}: its __consumer_offsets partition has no leader (see `ktui status`)"
 
 
-def group_not_found_error(name: str, faults: Sequence[ReadFailure]) -> RequestError:
+def group_not_found_error(name: str, faults: Sequence[ReadFailure]) -> RequestError | NotSupportedError:
     """Build the error for a group that was not found, naming any brokers that did not respond."""
+    if faults and all(fault.is_unsupported for fault in faults):
+        return NotSupportedError(faults[0].reason)
     unresponsive = ", ".join(
         fault.where for fault in faults if (fault.what, fault.where) != OFFLINE_FAILURE_KEY
     )

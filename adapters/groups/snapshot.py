@@ -53,6 +53,11 @@ class GroupsSnapshot:
     offline: frozenset[str] = frozenset()
     """Groups whose partition of `__consumer_offsets` has no leader; they are as they were last seen."""
 
+    @property
+    def is_unsupported(self) -> bool:
+        """Return whether no groups are listed because the server cannot list groups."""
+        return not self.listed and bool(self.faults) and all(fault.is_unsupported for fault in self.faults)
+
     def is_stale(self, group: GroupListing) -> bool:
         """Return whether the group's coordinator cannot be queried, so that its details are outdated."""
         return group.coordinator in self.stale_coordinators or group.name in self.offline

@@ -139,7 +139,8 @@ def _unchecked_parts(snapshot: ClusterSnapshot) -> Sequence[str]:
         gaps.append("some topics")
     if snapshot.topics.health.without_replicas:
         gaps.append("replicas")
-    if any(fault.what == MIN_ISR for fault in snapshot.faults) and not snapshot.knows_min_isr_counts:
+    is_min_isr_unread = any(fault.what == MIN_ISR for fault in snapshot.faults)
+    if (is_min_isr_unread and not snapshot.knows_min_isr_counts) or snapshot.has_ambiguous_min_isr:
         gaps.append(MIN_ISR)
     if snapshot.controller is None and not snapshot.has_no_controller:
         gaps.append("controller")

@@ -19,6 +19,7 @@ from ktui.adapters.client.requests.describe_cluster import read_controller_clust
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
+from ktui.adapters.cluster.compatible import NO_MODE_REPORTED
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, QuorumObserved
 from ktui.adapters.cluster.model import Controller, Mode
 from ktui.adapters.common.addresses import Address
@@ -116,8 +117,7 @@ class ControllerPoller(Poller):
         """Query and report the active controller in the way that suits the cluster's mode."""
         await self.state.is_oriented.wait()
         if self.state.mode is Mode.UNKNOWN:
-            reason = "the brokers do not report whether the cluster uses KRaft or ZooKeeper"
-            self._emit_without_refresh(ControllerChanged(self.state.stamp(), None, reason))
+            self._emit_without_refresh(ControllerChanged(self.state.stamp(), None, NO_MODE_REPORTED))
         elif self.state.mode is Mode.ZOOKEEPER and not self.state.target.bootstrap_controllers:
             await self._poll_metadata()
         else:

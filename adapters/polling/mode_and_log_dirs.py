@@ -170,8 +170,9 @@ class ModePoller(EachBrokerPoller):
         self._refusing: set[int] = set()
 
     def full_period_s(self) -> float:
-        """Return the interval between polls of all brokers, which is short while the mode is unknown."""
-        return SEARCH_PERIOD_S if self.state.mode is Mode.UNKNOWN else MODE_PERIOD_S
+        """Return the interval between polls of all brokers, which is short while the mode is still being detected."""
+        is_searching = self.state.mode is Mode.UNKNOWN and not self._releases
+        return SEARCH_PERIOD_S if is_searching else MODE_PERIOD_S
 
     async def poll(self) -> None:
         """Fetch the API versions of the brokers that are due, and report the cluster's mode and their releases."""

@@ -2,6 +2,8 @@
 
 Each release raised the highest version of some request. Source: the message schemas in kafka-clients 2.4.1 to
 4.4.0, excluding versions marked as unstable.
+
+Other servers implement their own selection of requests and versions. They are never given a release.
 """
 
 from __future__ import annotations
@@ -11,9 +13,23 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 
 _VOTE: Final = 52
 """The API key of Vote, which only controllers serve."""
+_CONTROL_PLANE_APIS: Final = (ApiKey.LEADER_AND_ISR, ApiKey.DESCRIBE_QUORUM)
+"""Every Apache Kafka broker offers one of these: the first in ZooKeeper mode, the second in KRaft mode."""
+_CORE_APIS: Final = (
+    ApiKey.PRODUCE,
+    ApiKey.FETCH,
+    ApiKey.METADATA,
+    ApiKey.LIST_GROUPS,
+    ApiKey.CREATE_TOPICS,
+    ApiKey.DESCRIBE_CONFIGS,
+    ApiKey.DESCRIBE_LOG_DIRS,
+    ApiKey.INCREMENTAL_ALTER_CONFIGS,
+)
+"""APIs that every broker has offered since 2.4, however it is configured, and that no release plans to remove."""
 
 
 class ReleaseMarker(NamedTuple):
@@ -87,10 +103,12 @@ def infer_release(ranges: Mapping[int, VersionRange]) -> str | None:
     """Return the Kafka release that matches the API version ranges, or None if there are no ranges.
 
     The result looks like "4.4", "before 2.4" or "newer than 4.4", or "3.3-3.4" if two releases are
-    indistinguishable.
+    indistinguishable. It is `KAFKA_COMPATIBLE` if no release matches.
     """
     if not ranges:
         return None
+    if _VOTE not in ranges and not _is_apache_broker(ranges):
+        return KAFKA_COMPATIBLE
     is_controller = _VOTE in ranges and ApiKey.METADATA not in ranges
     marks = _CONTROLLER_MARKS if is_controller else _BROKER_MARKS
     if _is_newer_than_known(ranges):
@@ -103,6 +121,18 @@ def infer_release(ranges: Mapping[int, VersionRange]) -> str | None:
     if release == "3.3" and ApiKey.LEADER_AND_ISR in ranges:
         return _ZOOKEEPER_3_4.release if _satisfies_marker(_ZOOKEEPER_3_4, ranges) else release
     return _UNMARKED.get(release, release)
+
+
+def _is_apache_broker(ranges: Mapping[int, VersionRange]) -> bool:
+    """Return whether an Apache Kafka broker of some release, known or newer, could offer these API versions."""
+    if not any(key in ranges for key in _CONTROL_PLANE_APIS):
+        return False
+    reached = [_satisfies_marker(mark, ranges) for mark in _BROKER_MARKS if mark.api_key in ranges]
+    reached.append(_is_newer_than_known(ranges))
+    if not any(reached):
+        return ApiKey.LEADER_AND_ISR in ranges  # before 2.4
+    # Highest versions only grow, so a release that reaches a marker also reaches all earlier ones.
+    return reached == sorted(reached, reverse=True) and all(key in ranges for key in _CORE_APIS)
 
 
 def _newest_matching_release(

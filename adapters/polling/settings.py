@@ -20,9 +20,10 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.cluster.compatible import NOT_REPORTED
 from ktui.adapters.cluster.events import SettingsChanged
-from ktui.adapters.cluster.min_isr import any_strict_min_isr
-from ktui.adapters.cluster.model import MIN_ISR, NOT_REPORTED, Mode
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.model import MIN_ISR, Mode
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, RequestWithheldError
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.aliases import method_aliases
@@ -120,11 +121,11 @@ class SettingsPoller(Poller):
         self._enqueue(fresh)
 
     def on_releases(self, releases: Iterable[str]) -> None:
-        """Queue the skipped topics if any broker's release is strict about min.insync.replicas.
+        """Queue the skipped topics if any broker's release is, or may be, strict about min.insync.replicas.
 
         Old brokers can reject writes even when every replica is in sync (see `cluster/min_isr.py`).
         """
-        if not self._is_strict and any_strict_min_isr(releases):
+        if not self._is_strict and min_isr_strictness(releases) is not False:
             self._is_strict = True
             self._enqueue(self._skipped.keys() - self._known.keys())
             self._skipped.clear()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode, QuorumReplica
@@ -71,9 +72,11 @@ def controller_quorum(snapshot: ClusterSnapshot) -> ControllerQuorum:
     quorum = snapshot.quorum
     if quorum is None:
         is_hidden = snapshot.mode in (Mode.KRAFT, Mode.MIGRATING)
-        return ControllerQuorum(
-            general=CONTROLLERS_UNKNOWN if is_hidden else None, are_all_known=not is_hidden
-        )
+        unknown = CONTROLLERS_UNKNOWN
+        if snapshot.is_controller_unsupported:
+            # This is not an election, so waiting cannot help.
+            unknown = replace(unknown, detail=snapshot.controller_reason, is_permanent=True)
+        return ControllerQuorum(general=unknown if is_hidden else None, are_all_known=not is_hidden)
     caught_up = frozenset(
         voter.id for voter in quorum.voters if voter.id == quorum.leader_id or _is_caught_up(snapshot, voter)
     )

@@ -9,8 +9,9 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping
 
 from ktui.adapters.cluster.model import CERTIFICATE, THROTTLE, ReadFailure
-from ktui.tui.cli.exits import SignalError, print_error
+from ktui.tui.cli.exits import SignalError, print_error, print_note
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.unsupported import unsupported_names, unsupported_note
 
 
 def print_lines(lines: Iterable[str]) -> None:
@@ -67,9 +68,17 @@ def print_change_result(line: str) -> None:
 
 
 def print_read_failures(faults: Iterable[ReadFailure]) -> None:
-    """Print one line to standard error for each read failure or warning."""
+    """Print the read failures and warnings to standard error, and one note for all unsupported data.
+
+    Failures that differ only in their location share a line.
+    """
+    faults = list(faults)
+    if unsupported := unsupported_names(faults):
+        print_note(unsupported_note(unsupported))
+    locations: dict[tuple[str, str], list[str]] = {}
     for fault in faults:
-        is_warning = fault.what in (CERTIFICATE, THROTTLE)
-        print_error(
-            f"{'' if is_warning else 'could not read '}{safe(fault.what)} ({safe(fault.where)}): {safe(fault.reason)}"
-        )
+        if not fault.is_unsupported:
+            locations.setdefault((fault.what, fault.reason), []).append(fault.where)
+    for (what, reason), wheres in locations.items():
+        prefix = "" if what in (CERTIFICATE, THROTTLE) else "could not read "
+        print_error(f"{prefix}{safe(what)} ({', '.join(map(safe, wheres))}): {safe(reason)}")

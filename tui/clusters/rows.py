@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
 from ktui.adapters.problems.model import ProblemKind, Severity
@@ -187,6 +188,8 @@ def _disk_cell(summary: ClusterSummary) -> TextRun:
 
 def _version_cell(snapshot: ClusterSnapshot) -> TextRun:
     """Return the cell with the brokers' Kafka version and the metadata mode."""
+    if snapshot.is_compatible_server:
+        return TextRun(KAFKA_COMPATIBLE, Tone.MUTED)
     if snapshot.mode is Mode.UNKNOWN:
         return _UNKNOWN_CELL
     versions = {broker.version for broker in snapshot.brokers if broker.version}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.health import PartitionClass, PartitionHealth
 from ktui.adapters.cluster.model import BrokerState, Mode
 from ktui.widgets.text.cells import TextRun, Tone
@@ -82,3 +83,8 @@ def topic_health_text(health: PartitionHealth) -> TextRun:
 ABSENT: Final = "<null>"
 """The placeholder for a null key or value, chosen to be unlikely as the text of a record."""
 EMPTY: Final = "<empty>"
+
+
+def release_label(release: str) -> str:
+    """Return a label such as `Kafka 4.4` for a `Broker.version`, or `Kafka-compatible` for other servers."""
+    return release if release == KAFKA_COMPATIBLE else f"Kafka {release}"

@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.cluster.model import CLUSTER_MISMATCH, ClusterSnapshot, ReadFailure
 from ktui.tui.text.formats import NO_RIGHT, UNKNOWN, age
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.unsupported import unsupported_names, unsupported_note
 from ktui.tui.text.verdict import is_permission_failure
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
@@ -21,15 +22,20 @@ def read_failure_lines(
 ) -> tuple[Line, ...]:
     """Format read failures as at most `limit` lines, with blocking failures and cluster mismatches first.
 
-    If some do not fit, the last line says how many more there are.
+    If some do not fit, the last line says how many more there are. Unsupported data shares one muted line, if
+    there is space for it.
     """
-    ordered = sorted(faults, key=lambda fault: (not fault.blocks, fault.what != CLUSTER_MISMATCH))
+    faults = list(faults)
+    failures = (fault for fault in faults if not fault.is_unsupported)
+    ordered = sorted(failures, key=lambda fault: (not fault.blocks, fault.what != CLUSTER_MISMATCH))
     shown = ordered if len(ordered) <= limit else ordered[: limit - 1]
     lines = [_format_failure(fault, now) for fault in shown]
     omitted = len(ordered) - len(shown)
     if omitted:
         hint = TextRun("   press 5 to see all", Tone.MUTED) if limit == DEFAULT_FAILURE_LINES else TextRun("")
         lines.append((TextRun(f"▲ {omitted} more could not be read", Tone.WARN), hint))
+    if (unsupported := unsupported_names(faults)) and len(lines) < limit:
+        lines.append((TextRun(unsupported_note(unsupported), Tone.MUTED),))
     return tuple(lines)
 
 

@@ -81,6 +81,8 @@ class View(Vertical):
     """The commands that the key bar lists first, mapped to their labels in this view."""
     FAULTS_SHOWN: ClassVar[int] = DEFAULT_FAILURE_LINES
     """The maximum number of read failures listed below the content."""
+    LISTS_UNSUPPORTED: ClassVar[bool] = False
+    """Whether the view names the cluster data that the server does not offer. That never changes, so one view does."""
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(classes="view")
@@ -317,7 +319,11 @@ class View(Vertical):
         snapshot = self.state.snapshot
         expected = CONTROLLER_DEPENDENT_READS if snapshot.has_no_controller else frozenset()
         return [
-            fault for fault in snapshot.faults if fault.what not in expected and fault.what != INTERNAL_TOPIC
+            fault
+            for fault in snapshot.faults
+            if fault.what not in expected
+            and fault.what != INTERNAL_TOPIC
+            and (self.LISTS_UNSUPPORTED or not fault.is_unsupported)
         ]
 
     def show_faults(self) -> None:

@@ -24,6 +24,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
+    NotSupportedError,
     RequestError,
     UnknownOutcomeError,
     WrongClusterError,
@@ -95,20 +96,20 @@ async def search_groups(
     Returns the listings that were found, and the brokers that did not respond.
     """
     brokers = list((await admin.identity()).brokers)
-    mismatches: list[WrongClusterError] = []
+    refusals: list[AdapterError] = []
 
     async def groups_of(broker: int) -> Sequence[GroupListing]:
         try:
             return await admin.client.on_broker(
                 ApiKey.LIST_GROUPS, broker, partial(list_groups, broker=broker)
             )
-        except WrongClusterError as mismatch:
-            mismatches.append(mismatch)
+        except (WrongClusterError, NotSupportedError) as error:
+            refusals.append(error)
             raise
 
     listings = await asyncio.gather(*(best_effort(groups_of(broker)) for broker in brokers))
-    if mismatches:  # This is the true reason, and "there is no such group" would hide it.
-        raise mismatches[0]
+    if refusals:  # This is the true reason, and "there is no such group" would hide it.
+        raise refusals[0]
     found: dict[str, GroupListing] = {}
     for groups in listings:
         for group in () if groups is UNKNOWN else groups:

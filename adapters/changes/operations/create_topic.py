@@ -39,7 +39,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.cluster.min_isr import has_strict_min_isr
+from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.common.shell_words import Positional
@@ -104,7 +104,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
                 change,
                 defaults,
                 context.identity.brokers,
-                is_strict=has_strict_min_isr(context.identity.release),
+                is_strict=min_isr_strictness([context.identity.release]),
             ),
             impact=TopicImpact(
                 partitions if partitions is not None else defaults.partitions,

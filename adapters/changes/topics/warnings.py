@@ -13,11 +13,15 @@ _SAFE_REPLICAS = 3
 
 
 def create_warnings(
-    spec: CreateTopic, defaults: TopicDefaults, live_brokers: Collection[int], *, is_strict: bool = False
+    spec: CreateTopic,
+    defaults: TopicDefaults,
+    live_brokers: Collection[int],
+    *,
+    is_strict: bool | None = False,
 ) -> tuple[str, ...]:
     """Return the warnings for a topic that is about to be created.
 
-    `live_brokers` are the IDs of the active brokers. `is_strict` has the same meaning as in `TopicSettings`.
+    `live_brokers` are the IDs of the active brokers. `is_strict` is the result of `min_isr_strictness`.
     """
     return tuple(_create_warnings(spec, defaults, live_brokers, is_strict))
 
@@ -38,7 +42,7 @@ def effective_new_min_isr(spec: CreateTopic, defaults: TopicDefaults) -> int | N
 
 
 def _create_warnings(
-    spec: CreateTopic, defaults: TopicDefaults, live_brokers: Collection[int], is_strict: bool
+    spec: CreateTopic, defaults: TopicDefaults, live_brokers: Collection[int], is_strict: bool | None
 ) -> Iterator[str]:
     """Yield warnings about a new topic's replication factor, min ISR, replica assignment and name."""
     factor, min_isr = effective_replication_factor(spec, defaults), effective_new_min_isr(spec, defaults)
@@ -55,10 +59,10 @@ def _create_warnings(
     elif factor is not None and factor < _SAFE_REPLICAS and len(live_brokers) >= _SAFE_REPLICAS:
         yield f"Replication factor {factor} is below {_SAFE_REPLICAS}, the usual value for important data."
     if factor is not None and min_isr is not None:
-        if min_isr > factor and is_strict:
+        if min_isr > factor and is_strict is not False:
             yield (
                 f"min.insync.replicas ({min_isr}) exceeds the replication factor ({factor}): acks=all writes "
-                "would always fail."
+                + ("would always fail." if is_strict else "may always fail on this server.")
             )
         elif min_isr >= factor > 1:
             yield (

@@ -9,6 +9,7 @@ from ktui.adapters.acls.hosts import cluster_supports_cidr, host_matches
 from ktui.adapters.acls.model import Permission, ResourceKind
 from ktui.adapters.changes.acls.ineffective_acls import ineffective_acl_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
 from ktui.tui.cli.acls.reading import verdict_document
 from tests.adapters.acls.test_evaluate import ALICE, rule
@@ -101,6 +102,13 @@ def test_cidr_support_follows_the_releases_of_the_brokers(
     )
     snapshot = ClusterSnapshot(mode=mode, metadata_version=metadata_version, brokers=brokers)
     assert cluster_supports_cidr(snapshot) is expected
+
+
+@pytest.mark.parametrize("mode", [Mode.KRAFT, Mode.ZOOKEEPER, Mode.UNKNOWN])
+def test_cidr_support_is_unknown_on_a_compatible_server(mode: Mode) -> None:
+    broker = Broker(1, "h", 9092, None, BrokerState.UP, version=KAFKA_COMPATIBLE)
+    snapshot = ClusterSnapshot(mode=mode, metadata_version="4.4-IV2", brokers=(broker,))
+    assert cluster_supports_cidr(snapshot) is None
 
 
 def test_only_hosts_that_cannot_match_get_a_warning() -> None:

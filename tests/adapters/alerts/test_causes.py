@@ -12,10 +12,10 @@ from ktui.adapters.alerts.causes import (
     partly_blind_sightings,
     problem_sightings,
 )
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE, NOT_REPORTED
 from ktui.adapters.cluster.model import (
     HIDDEN_TOPICS,
     MIN_ISR,
-    NOT_REPORTED,
     BrokerState,
     ClusterSnapshot,
     DiskSizes,
@@ -196,9 +196,12 @@ def test_a_short_isr_with_an_unreadable_min_isr_raises_an_alert() -> None:
     assert seen.annotations["description"] == "min.insync.replicas is unknown: needs DescribeConfigs"
 
 
-def test_a_server_without_min_isr_raises_no_permanent_alert() -> None:
-    old = [replace(broker(number), version="2.6") for number in (1, 2, 3)]
-    absent = ReadFailure(MIN_ISR, "topics", f"1 or more topics: {NOT_REPORTED}", NOW)
+@pytest.mark.parametrize(
+    "reason", [f"1 or more topics: {NOT_REPORTED}", "the server does not support DescribeConfigs"]
+)
+def test_a_server_without_min_isr_raises_no_permanent_alert(reason: str) -> None:
+    old = [replace(broker(number), version=KAFKA_COMPATIBLE) for number in (1, 2, 3)]
+    absent = ReadFailure(MIN_ISR, "topics", reason, NOW)
     healthy = picture(replace(small(), brokers=tuple(old), faults=(absent,)))
     assert MIN_ISR in healthy.problems.not_known
     assert not list(partly_blind_sightings(healthy))

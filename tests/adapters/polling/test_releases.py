@@ -7,6 +7,7 @@ import pytest
 
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.requests.api_versions import ApiVersions, detect_mode
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.polling.releases import infer_release, metadata_version_text
 
@@ -44,8 +45,48 @@ def test_requests_of_vendors_do_not_count() -> None:
     assert infer_release(ranges("4.2", "broker") | {10001: VersionRange(0, 3)}) == "4.2"
 
 
+def without(offered: dict[int, VersionRange], *keys: int) -> dict[int, VersionRange]:
+    return {key: versions for key, versions in offered.items() if key not in keys}
+
+
+def test_a_newer_release_may_remove_old_apis_and_versions() -> None:
+    classic_groups_and_alter_configs = (11, 12, 13, 14, 33)
+    remaining = without(ranges("4.4", "broker"), *classic_groups_and_alter_configs, 24)
+    newer = {key: VersionRange(versions.highest, versions.highest + 1) for key, versions in remaining.items()}
+    assert infer_release(newer) == "newer than 4.4"
+
+
+def test_an_old_message_format_hides_the_transaction_apis() -> None:
+    assert infer_release(without(ranges("3.9", "zookeeper"), 22, 24, 25, 26, 27, 28)) == "3.9"
+
+
+@pytest.mark.parametrize(("broker", "controller"), [("3.9", "3.3"), ("4.0", "3.7"), ("4.4", "3.9")])
+def test_a_broker_limits_forwarded_apis_to_those_of_an_older_controller(broker: str, controller: str) -> None:
+    forwarded = ranges("4.4", "controller").keys() - {1, 17, 18, 32, 36, 60}
+    own, remote = ranges(broker, "broker"), ranges(controller, "controller")
+    shared = {key: min(own[key], remote[key]) for key in forwarded & own.keys() & remote.keys()}
+    assert infer_release(without(own, *forwarded) | shared) == broker
+
+
+@pytest.mark.parametrize(
+    "offered",
+    [
+        pytest.param(without(ranges("4.4", "broker"), 55), id="no control plane"),
+        pytest.param(without(ranges("4.4", "broker"), 35), id="no DescribeLogDirs"),
+        pytest.param(ranges("4.4", "broker") | {1: VersionRange(0, 11)}, id="versions of several releases"),
+        pytest.param(ranges("3.6", "broker") | {95: VersionRange(0, 0)}, id="unknown API on an old release"),
+        pytest.param({0: VersionRange(0, 7), 3: VersionRange(0, 8)}, id="old versions only"),
+        pytest.param({0: VersionRange(0, 7), 55: VersionRange(0, 0)}, id="a quorum before KRaft"),
+    ],
+)
+def test_other_servers_get_no_release(offered: dict[int, VersionRange]) -> None:
+    assert infer_release(offered) == KAFKA_COMPATIBLE
+
+
 def test_old_and_silent_nodes() -> None:
-    assert infer_release({0: VersionRange(0, 7), 3: VersionRange(0, 8)}) == "before 2.4"
+    assert (
+        infer_release({0: VersionRange(0, 7), 3: VersionRange(0, 8), 4: VersionRange(0, 2)}) == "before 2.4"
+    )
     assert infer_release({}) is None
     assert detect_mode(ApiVersions({})) is Mode.UNKNOWN
     assert detect_mode(ApiVersions({}, finalized_features={"metadata.version": 20})) is Mode.KRAFT

@@ -27,7 +27,7 @@ from ktui.tui.cli.log import default_log_path
 from ktui.tui.profiles.config import config_path, read_config
 from ktui.tui.profiles.topic_patterns import regex_pattern_hint
 from ktui.tui.text.formats import counted
-from ktui.tui.text.labels import MODE_LABELS
+from ktui.tui.text.labels import MODE_LABELS, release_label
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
 
@@ -144,7 +144,7 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
         )
         return
     if attempt.is_ok:
-        release = f", Kafka {attempt.release}" if attempt.release else ""
+        release = f", {release_label(attempt.release)}" if attempt.release else ""
         mode = f", {MODE_LABELS[attempt.mode]}" if attempt.mode is not Mode.UNKNOWN else ""
         yield f"{prefix}: {steps} in {attempt.seconds * 1000:.0f} ms{release}{mode}"
         if attempt.certificate is not None:

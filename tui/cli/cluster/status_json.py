@@ -13,6 +13,7 @@ from ktui.adapters.cluster.model import REASSIGNMENTS, Broker, ClusterSnapshot, 
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.times import MAX_TIMESTAMP_S
+from ktui.tui.text.unsupported import unsupported_data
 
 Json = dict[str, Any]
 
@@ -35,6 +36,7 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
         "problems": [_partition_document(snapshot, *problem) for problem in problems],
         "problems_total": count_unhealthy_partitions(snapshot) if snapshot.knows_topics else None,
         "faults": [*_controller_faults(snapshot), *map(_fault_document, snapshot.faults)],
+        "unsupported": unsupported_data(snapshot),
     }
 
 
@@ -195,7 +197,7 @@ def _broker_document(broker: Broker, snapshot: ClusterSnapshot) -> Json:
         "port": broker.port,
         "rack": broker.rack,
         "state": str(broker.state),
-        "version": broker.version,
+        "version": broker.release,
         "leaders": share.leaders if share else None,
         "replicas": share.replicas if share and snapshot.knows_replicas else None,
         "in_sync": share.in_sync if share and snapshot.knows_replicas else None,

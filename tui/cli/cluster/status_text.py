@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import (
     CERTIFICATE,
     INTERNAL_TOPIC,
@@ -25,6 +26,7 @@ from ktui.tui.cli.cluster.status_json import (
 from ktui.tui.text.migration import describe_broker_modes, dual_write_status
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.sources import describe_metadata_source
+from ktui.tui.text.unsupported import unsupported_names, unsupported_note
 
 _MODES = {
     Mode.KRAFT: "KRaft",
@@ -52,8 +54,12 @@ def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: boo
     warnings = [fault for fault in snapshot.faults if fault.what == CERTIFICATE]
     throttles = [fault for fault in snapshot.faults if fault.what == THROTTLE]
     not_read = [
-        fault for fault in snapshot.faults if fault.what not in (CERTIFICATE, THROTTLE, INTERNAL_TOPIC)
+        fault
+        for fault in snapshot.faults
+        if fault.what not in (CERTIFICATE, THROTTLE, INTERNAL_TOPIC) and not fault.is_unsupported
     ]
+    if unsupported := unsupported_names(snapshot.faults):
+        lines += ["", unsupported_note(unsupported)]
     return [
         *lines,
         *_fault_section("Certificate warnings", warnings),
@@ -71,7 +77,10 @@ def _fault_section(title: str, faults: Sequence[ReadFailure]) -> list[str]:
 def _cluster_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[str]:
     """Yield the lines for the cluster ID, data source, controller, quorum and migration."""
     version = f", metadata version {snapshot.metadata_version}" if snapshot.metadata_version else ""
-    yield f"Cluster     {safe(snapshot.cluster_id or '?')}  {_MODES[snapshot.mode]}{version}"
+    labels = [KAFKA_COMPATIBLE] if snapshot.is_compatible_server else []
+    if snapshot.mode is not Mode.UNKNOWN or not labels:
+        labels.append(_MODES[snapshot.mode])
+    yield f"Cluster     {safe(snapshot.cluster_id or '?')}  {', '.join(labels)}{version}"
     source = describe_metadata_source(snapshot, is_replay=is_replay)
     if source is not None:
         yield f"Source      {source}"
@@ -117,7 +126,7 @@ def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
             if snapshot.knows_topics
             else "partitions unknown"
         )
-        version = f"  {broker.version}" if broker.version else ""
+        version = f"  {broker.release}" if broker.release else ""
         rack = f"  rack {safe(broker.rack)}" if broker.rack else ""
         address, state = _format_address(broker), _broker_state_text(broker, snapshot)
         yield f"  {broker.id:>5}  {address:<{width}}  {state:<13}  {numbers}{version}{rack}"

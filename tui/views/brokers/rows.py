@@ -200,7 +200,7 @@ def _broker_row(
         size_cell(_total_replica_bytes(snapshot, broker)),
         *_disk_cells(snapshot, broker, disk_bar_width(renderer.spark_width)),
         *_rate_cells(broker.id, renderer),
-        TextRun(safe(broker.version or UNKNOWN), Tone.MUTED),
+        TextRun(safe(broker.release or UNKNOWN), Tone.MUTED),
     )
     return Row(broker.id, cells, sign=_broker_symbol(snapshot, broker))
 

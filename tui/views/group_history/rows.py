@@ -46,7 +46,7 @@ def summary_lines(
     """
     past = history.past
     if past.whole_from is None:
-        reason = safe(past.reason or "the log is empty")
+        reason = safe(past.reason or "the log is empty").removesuffix(".")
         return (
             (TextRun(f"▲ Cannot read the group's history: {reason}. Showing live data only.", Tone.WARN),),
         )

@@ -22,6 +22,7 @@ from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted
 from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
 from ktui.tui.views.groups import group_rows
 from ktui.tui.views.groups.notes import retention_lookup
 from ktui.tui.views.help_page import HelpPage
@@ -121,6 +122,8 @@ class GroupView(TabbedView):
         if group is None:
             if not self.state.groups.is_listed:
                 return "Loading consumer groups…"
+            if self.state.groups.is_unsupported:
+                return GROUPS_UNSUPPORTED
             if no_groups_reason(self.state.snapshot) is not None:
                 return no_groups_hint(self.state.key("problems"))
             return f"Group {safe(self.subject)} does not exist, or you are not authorized to describe it."
@@ -143,7 +146,8 @@ class GroupView(TabbedView):
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus failures to read consumer groups."""
-        return (*super().faults(), *self.state.groups.faults)
+        groups = self.state.groups
+        return (*super().faults(), *(() if groups.is_unsupported else groups.faults))
 
     def title(self) -> Line:
         return group_rows.title(self.subject, self._group)

@@ -17,6 +17,7 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.formats import number
 from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason
+from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.groups import rows
 from ktui.tui.views.groups.details import GroupDetailOptions, group_lines
@@ -143,6 +144,8 @@ class GroupListView(DetailedTableView):
             return "Loading consumer groups…"
         if not self.name_filter.is_empty:
             return super().empty_text(model)
+        if snapshot.is_unsupported:
+            return GROUPS_UNSUPPORTED
         if snapshot.stale_coordinators:
             return "No groups found, but some brokers have not reported their groups."
         if no_groups_reason(self.state.snapshot) is not None:
@@ -151,7 +154,8 @@ class GroupListView(DetailedTableView):
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus failures to read consumer groups."""
-        return (*super().faults(), *self.state.groups.faults)
+        groups = self.state.groups
+        return (*super().faults(), *(() if groups.is_unsupported else groups.faults))
 
     def wanted_groups(self) -> GroupInterest:
         """Return the groups to poll: the visible ones, plus those with unknown time lag in a short list sorted

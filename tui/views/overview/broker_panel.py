@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, QuorumReplica
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode, QuorumReplica
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import sparkline_samples
 from ktui.tui.text.formats import UNKNOWN, age, number, rate
@@ -16,11 +16,13 @@ from ktui.tui.text.labels import (
     CONTROLLER_SYMBOL,
     MODE_LABELS,
     STATE_TONE,
+    release_label,
 )
 from ktui.tui.text.quorum_lag import describe_replica_lag, has_current_log, lagging_voters, majority_status
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
+from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, broker_address, is_controller, total_disk_space
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.share_bar import share_bar
@@ -200,6 +202,8 @@ def _controller_label(snapshot: ClusterSnapshot) -> TextRun:
     """Format the active controller's ID and epoch, or the reason why it is unknown."""
     controller = snapshot.controller
     if controller is None:
+        if snapshot.is_controller_unsupported:
+            return TextRun(CONTROLLER_UNSUPPORTED, Tone.MUTED)
         reason = safe(snapshot.controller_reason or "unknown")
         return TextRun(reason, Tone.BAD if snapshot.controller_reason else Tone.MUTED)
     epoch = "" if controller.epoch is None else f", epoch {controller.epoch}"
@@ -209,8 +213,9 @@ def _controller_label(snapshot: ClusterSnapshot) -> TextRun:
 def _cluster_info_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[Line]:
     """Yield lines with the Kafka versions, the cluster mode, the metadata source and the cluster ID."""
     versions = sorted({broker.version for broker in snapshot.brokers if broker.version})
-    parts = [f"Kafka {', '.join(map(safe, versions))}"] if versions else []
-    parts.append(MODE_LABELS[snapshot.mode])
+    parts = [release_label(", ".join(map(safe, versions)))] if versions else []
+    if snapshot.mode is not Mode.UNKNOWN or not snapshot.is_compatible_server:
+        parts.append(MODE_LABELS[snapshot.mode])
     if snapshot.metadata_version:
         parts.append(f"metadata {safe(snapshot.metadata_version)}")
     yield (TextRun("   ".join(parts), Tone.MUTED),)

@@ -88,6 +88,7 @@ class ProblemsView(DetailedTableView):
         "elect": "elect leaders",
     }
     FAULTS_SHOWN = MAX_FAILURE_LINES
+    LISTS_UNSUPPORTED = True
     COLUMNS = problem_rows.columns(80)
 
     def __init__(self, state: ConsoleState) -> None:

@@ -28,6 +28,7 @@ from ktui.tui.text.migration import migration_lines
 from ktui.tui.text.quorum_lag import MAX_VOTER_LAG_S, has_current_log, majority_status
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
+from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
@@ -256,7 +257,10 @@ def _controller_summary_lines(snapshot: ClusterSnapshot, times: TimeFormatter) -
     """Yield the active controller's ID, epoch, address, start time and data source, or why there is none."""
     controller = snapshot.controller
     if controller is None:
-        yield line("Controller  ", TextRun(safe(snapshot.controller_reason or "unknown"), Tone.BAD))
+        if snapshot.is_controller_unsupported:
+            yield line("Controller  ", TextRun(CONTROLLER_UNSUPPORTED, Tone.MUTED))
+        else:
+            yield line("Controller  ", TextRun(safe(snapshot.controller_reason or "unknown"), Tone.BAD))
         return
     epoch = UNKNOWN if controller.epoch is None else str(controller.epoch)
     yield line(

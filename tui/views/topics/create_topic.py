@@ -21,7 +21,7 @@ from ktui.adapters.changes.topics.create_fields import (
 from ktui.adapters.changes.topics.warnings import create_warnings
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.config_values import ConfigValue
-from ktui.adapters.cluster.min_isr import any_strict_min_isr
+from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NoResponseError
@@ -136,7 +136,7 @@ class CreateTopicForm(FormScreen):
         states = BrokerStates.from_snapshot(snapshot)
         if states.up is None:
             return command
-        is_strict = any_strict_min_isr(broker.version for broker in snapshot.brokers)
+        is_strict = min_isr_strictness(broker.version for broker in snapshot.brokers)
         warnings = create_warnings(
             self._build_request(values), self._defaults, states.up, is_strict=is_strict
         )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import (
     MIN_ISR,
     NO_BROKER,
@@ -153,8 +154,15 @@ def test_what_cannot_be_judged_is_not_known():
         replace(snapshot(topic("orders", isr=isr, min_isr=None)), faults=(silence,))
         for isr in ((1, 2, 3), (1, 2))
     )
-    assert MIN_ISR not in look(whole).not_known
-    assert MIN_ISR in look(short).not_known
+
+    def is_unknown(state: ClusterSnapshot, version: str | None) -> bool:
+        brokers = tuple(replace(one, version=version) for one in state.brokers)
+        return MIN_ISR in look(replace(state, brokers=brokers)).not_known
+
+    assert not is_unknown(whole, "3.7")
+    assert is_unknown(short, "3.7")
+    # A full ISR proves nothing where brokers may require more replicas than there are.
+    assert all(is_unknown(whole, version) for version in ("3.6", KAFKA_COMPATIBLE, None))
 
 
 def test_a_broker_that_does_not_answer_is_not_known_whatever_others_say():

@@ -92,19 +92,19 @@ async def test_reassignments_that_cannot_be_listed_are_not_zero(capsys: pytest.C
         _, document, text = await status_of(server, capsys)
     assert (document["counts"]["moving"], document["counts"]["offline"]) == (None, 0)
     assert "reassigning ?" in text
-    assert "reassignments (cluster): " in text
+    assert "This server does not report: reassignments" in text
+    assert "Could not read" not in text
 
 
 async def test_a_server_without_min_isr_has_unknown_counts_and_a_reason(
-    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+    capsys: pytest.CaptureFixture[str],
 ) -> None:
-    monkeypatch.setattr("ktui.adapters.polling.mode_and_log_dirs.infer_release", lambda _: "2.6")
     with refusing(MISSING, configs={}) as server:
         _, document, text = await status_of(server, capsys)
     assert (document["counts"]["under_min_isr"], document["counts"]["at_min_isr"]) == (None, None)
     assert "min.insync.replicas" in document["not_known"]
     assert "under min ISR ?  at min ISR ?" in text
-    assert "the server does not report this setting" in text
+    assert "This server does not report: min.insync.replicas" in text
 
 
 async def test_one_advertised_address_of_another_cluster_fails_the_check() -> None:
