@@ -46,6 +46,7 @@ SHARDS: Final = {
     "watch": integration("watch_*"),
     "sandbox": integration("first_run manners sandbox* twelve_jobs"),
     "versions": integration("versions"),
+    "compatible": integration("kfake"),
     "soak": integration("busy_cluster record_long"),
 }
 """The files of each shard, as shell patterns relative to `tests/`."""

@@ -14,6 +14,7 @@ import pytest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.root import command_line
+from tests.support.clusters.compatible import mock_cluster
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.network.strangers import black_hole, closed_port
 from tests.support.patience import PROCESS_PATIENCE_S
@@ -30,6 +31,39 @@ def status(folder: Path, config: str, *words: str, **env: str) -> subprocess.Com
     return subprocess.run(
         ktui(*words), env=environment, capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
     )
+
+
+def many_profiles(folder: Path, count: int, limits: tuple[int, int]) -> tuple[int, list[dict]]:
+    """Check `count` profiles of one healthy cluster under a soft and hard limit on open files."""
+    with mock_cluster() as address:
+        (folder / "ktui").mkdir()
+        profiles = (profile(f"c{number}", address) for number in range(count))
+        (folder / "ktui" / "config.toml").write_text("".join(profiles))
+        limited = ["sh", "-c", 'ulimit -Sn {} && ulimit -Hn {} && exec "$@"'.format(*limits), "sh"]
+        done = subprocess.run(
+            [*limited, *ktui("status", "--all-profiles", "--json", "--timeout", "30")],
+            env={**os.environ, "XDG_CONFIG_HOME": str(folder)},
+            capture_output=True,
+            text=True,
+            timeout=PROCESS_PATIENCE_S,
+            check=False,
+        )
+    return done.returncode, json.loads(done.stdout)["clusters"]
+
+
+def test_many_profiles_take_turns_within_the_limit_on_open_files(tmp_path: Path) -> None:
+    code, clusters = many_profiles(tmp_path, 20, (64, 64))
+    assert (code, len(clusters)) == (0, 20)
+    assert {(one["error"], *one["not_known"]) for one in clusters} == {
+        (None, "min.insync.replicas", "controller")
+    }
+
+
+def test_running_out_of_files_is_not_blamed_on_the_brokers(tmp_path: Path) -> None:
+    code, (cluster,) = many_profiles(tmp_path, 1, (10, 10))
+    assert code == 2
+    assert "too many open files" in cluster["error"]
+    assert "ulimit -n" in cluster["error"]
 
 
 def test_each_is_asked_as_its_profile_says_and_nobody_for_a_password(tmp_path: Path) -> None:

@@ -1,0 +1,91 @@
+"""The main commands and all console screens on librdkafka's mock cluster.
+
+The mock supports no admin request, and sends a surplus byte after each Metadata response.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from tests.support.clusters.compatible import mock_cluster
+from tests.support.programs.tour import RECORDS, Shell, visit_every_screen
+
+NOTE = "This server does not report: log dirs, min.insync.replicas, reassignments"
+
+
+@pytest.fixture(scope="module")
+def shell() -> Iterator[Shell]:
+    with mock_cluster() as address:
+        shell = Shell(address)
+        assert "Wrote 3 records" in shell.run("produce orders --key-separator :", stdin=RECORDS).stdout
+        yield shell
+
+
+def test_status_shows_unsupported_data_as_unknown(shell: Shell) -> None:
+    status = shell.json("status")
+    assert [(broker["state"], broker["version"]) for broker in status["brokers"]] == [("up", None)] * 3
+    assert status["unsupported"] == ["controller", "min.insync.replicas", "reassignments"]
+    assert status["not_known"] == ["min.insync.replicas", "controller"]
+    unknown = {name for name, count in status["counts"].items() if count is None}
+    assert unknown == {"under_min_isr", "at_min_isr", "moving"}
+
+
+def test_doctor_names_no_version(shell: Shell) -> None:
+    assert shell.run("doctor").stdout.count("Kafka-compatible") == 4
+
+
+def test_topic_list_notes_once_what_is_unsupported(shell: Shell) -> None:
+    done = shell.run("topic list")
+    assert done.stdout.splitlines()[1].split() == ["orders", "4", "3", "?", "?", "ok"]
+    assert done.stderr == f"ktui: note: {NOTE}\n"
+
+
+def test_produced_records_are_read_back(shell: Shell) -> None:
+    assert shell.run("tail orders --key c2").stdout.split()[-2:] == ["c2", "second"]
+    described = shell.run("topic describe orders").stdout.splitlines()
+    assert sum(int(row.split()[-2]) for row in described[2:]) == 3
+
+
+def test_no_broker_is_called_safe_to_stop(shell: Shell) -> None:
+    assert shell.run("broker safe-to-stop 1", code=2).stdout.startswith("broker 1: unknown")
+
+
+@pytest.mark.thorough_except("topic create*", "group list*", "group reset*")
+@pytest.mark.parametrize(
+    ("command", "api"),
+    [
+        ("topic create fresh", "CreateTopics"),
+        ("group list --lag", "ListGroups"),
+        ("group reset billing --topic orders --to-earliest --execute", "ListGroups"),
+        ("group describe billing", "ListGroups"),
+        ("group why billing", "ListGroups"),
+        ("topic delete orders --confirm orders", "DeleteTopics"),
+        pytest.param(
+            "config set --topic orders retention.ms=1d", "IncrementalAlterConfigs", marks=pytest.mark.thorough
+        ),
+        ("partition reassignments", "ListPartitionReassignments"),
+        ("acl list", "DescribeAcls"),
+    ],
+)
+def test_an_unsupported_command_names_the_missing_request(shell: Shell, command: str, api: str) -> None:
+    assert shell.run(command, code=1).stderr.count(f"the server does not support {api}") == 1
+
+
+async def test_every_screen_works_or_says_what_is_unsupported(shell: Shell) -> None:
+    expected = {
+        "problems": NOTE,
+        "groups": "does not support listing consumer groups",
+        "group": "does not support listing consumer groups",
+        "why": "does not support ListGroups",
+        "moves": "does not support ListPartitionReassignments",
+        "broker-settings": "does not support DescribeConfigs",
+        "acls": "does not support DescribeAcls",
+        "users": "does not support DescribeUserScramCredentials",
+        "quotas": "does not support DescribeClientQuotas",
+    }
+    screens = await visit_every_screen(shell.address, 1, expected)
+    assert "OK so far (unknown: min.insync.replicas, controller" in screens["overview"]
+    assert [name for name, text in screens.items() if "log dirs" in text] == ["problems"]
+    assert {name for name, text in screens.items() if "▲" in text} <= {"may-stop", "group-history"}
