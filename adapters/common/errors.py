@@ -70,9 +70,13 @@ class ZooKeeperConnectError(ConnectError):
 class AdvertisedAddressError(ConnectError):
     """Raised when the bootstrap server responds, but a broker's advertised address cannot be reached."""
 
-    def __init__(self, failure: ConnectError, *, broker: int, bootstrap: str) -> None:
+    def __init__(
+        self, failure: ConnectError, *, broker: int, bootstrap: str, is_only_broker: bool = False
+    ) -> None:
         super().__init__(failure.address, failure.step, failure.reason)
         self.broker = broker
+        self.also_at = bootstrap if is_only_broker else None
+        """A working address of the same broker, or None if it is unknown where the bootstrap address leads."""
         problem = (
             failure.reason if failure.step is ConnectStep.NAME else f"cannot be reached: {failure.reason}"
         )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from ktui.adapters.common.address_advice import advertised_address_advice
 from ktui.adapters.common.errors import (
     AdapterError,
     AdvertisedAddressError,
@@ -20,7 +21,7 @@ from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FIL
 _ADVICE_BY_STEP: Final = {
     ConnectStep.NAME: "check the host name and this machine's DNS settings",
     ConnectStep.CONNECT: "check the port and the firewall, and that the broker is running",
-    ConnectStep.TLS: "check security.protocol and the CA certificates (ssl.truststore.*, PEM)",
+    ConnectStep.TLS: "check security.protocol and the CA certificates (ssl.truststore.*)",
     ConnectStep.PROTOCOL: "check security.protocol, and that this port is a Kafka listener",
     ConnectStep.SASL: "check sasl.mechanism, the username and the password",
     ConnectStep.PERMISSION: "ask an administrator for this permission",
@@ -44,10 +45,6 @@ _TUNNEL_ADVICE: Final = (
     ("the proxy", "check the --via proxy, and that it is allowed to connect to this address"),
 )
 """The suggestions for failures of the SSH tunnel, proxy or command in front of the server."""
-_ADVERTISED_ADDRESS_ADVICE: Final = (
-    "if this address is only reachable inside the cluster's network, connect through a host there with --via "
-    "ssh:HOST"
-)
 _ADVICE_BY_TEXT: Final = (
     (TOO_MANY_OPEN_FILES, OPEN_FILES_ADVICE),
     *_TUNNEL_ADVICE,
@@ -62,11 +59,11 @@ _ADVICE_BY_TEXT: Final = (
         "the client certificate",
         "renew the certificate (ssl.keystore.*), or add its CA to the brokers' truststore",
     ),
-    ("client certificate", "set a client certificate with ssl.keystore.* (PEM), or use another listener"),
+    ("client certificate", "set a client certificate with ssl.keystore.*, or use another listener"),
     ("has expired", "renew the server's certificate, or check this machine's clock"),
     ("not yet valid", "check this machine's clock"),
     ("is not valid for", "connect with a host name that the certificate covers"),
-    ("certificate was rejected", "add the server's CA certificate to the truststore (ssl.truststore.*, PEM)"),
+    ("certificate was rejected", "add the server's CA certificate to the truststore (ssl.truststore.*)"),
     ("uses TLS", "set security.protocol to SSL or SASL_SSL"),
     (
         "does not use TLS",
@@ -99,10 +96,10 @@ _ZOOKEEPER_ADVICE_BY_TEXT: Final = (
     (TOO_MANY_OPEN_FILES, OPEN_FILES_ADVICE),
     *_TUNNEL_ADVICE,
     ("chroot", "use the chroot path from the end of the brokers' zookeeper.connect"),
-    ("client certificate", "set zookeeper.ssl.keystore.location (PEM) in the --zk-config file"),
+    ("client certificate", "set zookeeper.ssl.keystore.location in the --zk-config file"),
     (
         "certificate was rejected",
-        "add the server's CA certificate to zookeeper.ssl.truststore.location (PEM) in the --zk-config file",
+        "add the server's CA certificate to zookeeper.ssl.truststore.location in the --zk-config file",
     ),
     (
         "requires TLS",
@@ -116,13 +113,21 @@ _ZOOKEEPER_ADVICE_BY_TEXT: Final = (
 )
 
 
-def connection_advice(step: ConnectStep, reason: str, *, is_advertised: bool = False) -> str:
+def connection_advice(
+    step: ConnectStep,
+    reason: str,
+    *,
+    is_advertised: bool = False,
+    address: str = "HOST:PORT",
+    also_at: str | None = None,
+) -> str:
     """Return a suggested fix for a failed broker connection, as a clause that follows the error.
 
-    Set `is_advertised` if the address came from the cluster's advertised listeners.
+    Set `is_advertised` if `address` came from the cluster's advertised listeners. `also_at` is a working address of
+    the same broker.
     """
     if is_advertised and step in (ConnectStep.NAME, ConnectStep.CONNECT):
-        return _match_advice(reason) or _ADVERTISED_ADDRESS_ADVICE
+        return _match_advice(reason) or advertised_address_advice(address, also_at)
     return _match_advice(reason) or _ADVICE_BY_STEP[step]
 
 
@@ -135,9 +140,13 @@ def with_advice(error: AdapterError) -> str:
     """Return the error message, followed by a suggested fix if it is a known connection failure."""
     if isinstance(error, ZooKeeperConnectError):
         return f"ZooKeeper {error}; {zookeeper_advice(error)}"
+    if isinstance(error, AdvertisedAddressError):
+        advice = connection_advice(
+            error.step, error.reason, is_advertised=True, address=error.address, also_at=error.also_at
+        )
+        return f"{error}; {advice}"
     if isinstance(error, ConnectError):
-        is_advertised = isinstance(error, AdvertisedAddressError)
-        return f"{error}; {connection_advice(error.step, error.reason, is_advertised=is_advertised)}"
+        return f"{error}; {connection_advice(error.step, error.reason)}"
     if isinstance(error, RequestError) and error.name == "MISMATCHED_ENDPOINT_TYPE":
         return f"{error}; use -b for a broker's address and --bootstrap-controller for a controller's"
     suggestion = _match_advice(str(error)) if isinstance(error, NoResponseError | WrongClusterError) else None

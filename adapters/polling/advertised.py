@@ -14,7 +14,13 @@ from typing import Final
 
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.cluster.model import UNREACHABLE_LISTENERS
-from ktui.adapters.common.errors import AdapterError, ClusterMismatchError, ConnectError
+from ktui.adapters.common.address_advice import advertised_address_advice
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AdvertisedAddressError,
+    ClusterMismatchError,
+    ConnectError,
+)
 from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
@@ -84,6 +90,9 @@ class AdvertisedPoller(Poller):
         address = self.state.pool.address_of(brokers[0])
         detail = f"{error.step}: {error.reason}" if isinstance(error, ConnectError) else str(error)
         suffix = f"; all {len(brokers)} brokers failed" if len(brokers) > 1 else ""
-        return (
+        message = (
             f"broker {brokers[0]} advertises {address}, which is not reachable from here ({detail}){suffix}"
         )
+        if isinstance(error, AdvertisedAddressError):
+            return f"{message}; {advertised_address_advice(error.address, error.also_at)}"
+        return f"{message}; check advertised.listeners"

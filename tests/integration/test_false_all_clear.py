@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
@@ -32,6 +34,21 @@ def test_status_fails_when_the_advertised_port_is_closed(node: LoneNode) -> None
     done = ktui("status", "-b", f"{HOST}:{node.outer_port}", "--timeout", "30")
     assert done.returncode == 2
     assert f"advertises {node.outer}" in done.stdout.splitlines()[0]
+
+
+@pytest.mark.parametrize("command", ["status", "doctor"])
+def test_the_suggested_setting_makes_the_broker_reachable(
+    node: LoneNode, command: str, tmp_path: Path
+) -> None:
+    bootstrap = f"{HOST}:{node.outer_port}"
+    (setting,) = set(
+        re.findall(r"addresses = \{.*?\}", ktui(command, "-b", bootstrap, "--timeout", "30").stdout)
+    )
+    config = tmp_path / "ktui" / "config.toml"
+    config.parent.mkdir()
+    config.write_text(f'[profiles.docker]\nbootstrap_servers = "{bootstrap}"\n{setting}\n')
+    done = ktui("status", "-p", "docker", "--timeout", "30", XDG_CONFIG_HOME=str(tmp_path))
+    assert done.returncode == 0, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("command", ["status --strict", "doctor", "group why app"])

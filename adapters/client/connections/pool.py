@@ -278,7 +278,9 @@ class BrokerPool:
         reached = [endpoint for endpoint in self._endpoints_for(self._bootstrap) if endpoint.was_reached]
         if self.endpoint(address).was_reached or not reached:
             return failure
-        return AdvertisedAddressError(failure, broker=node, bootstrap=str(reached[0].address))
+        return AdvertisedAddressError(
+            failure, broker=node, bootstrap=str(reached[0].address), is_only_broker=len(self._known) == 1
+        )
 
     def _endpoints_for(self, addresses: Iterable[Address]) -> list[Endpoint]:
         """Return the endpoints of these addresses, without duplicates."""

@@ -236,7 +236,7 @@ async def _poll_cluster(
             ):
                 status.record_result(None, _OUT_OF_FILES)
             elif (unreachable := unreachable_listeners(report.wrong)) is not None:
-                status.record_result(None, f"{unreachable.reason}; try: {shell_step(unreachable)}")
+                status.record_result(None, unreachable.reason or shell_step(unreachable))
             else:
                 status.record_result(report)
         if watch_s is None:

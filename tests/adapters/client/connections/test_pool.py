@@ -25,6 +25,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     NotSupportedError,
 )
+from ktui.adapters.live.advice import with_advice
 from tests.adapters.client.connections.stub import (
     CREATE_TOPICS,
     DESCRIBE_QUORUM,
@@ -284,6 +285,20 @@ async def test_an_advertised_name_that_does_not_resolve() -> None:
             "broker1.invalid:9092 does not resolve"
         )
         assert (caught.value.broker, caught.value.step) == (1, ConnectStep.NAME)
+
+
+@pytest.mark.parametrize("brokers", [1, 2])
+async def test_the_advice_maps_to_the_bootstrap_address_only_for_a_single_broker(brokers: int) -> None:
+    bootstrap, gone = answering(), answering()
+    await gone.start()
+    await gone.stop()
+    async with pool_of(bootstrap) as pool:
+        await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
+        pool.learn(dict.fromkeys(range(brokers), gone.address))
+        with pytest.raises(AdvertisedAddressError) as caught:
+            await pool.link(0, Lane.READ, timeout_s=5).versions()
+        reachable = bootstrap.address if brokers == 1 else "localhost:PORT"
+    assert f'set addresses = {{ "{gone.address}" = "{reachable}" }} in a profile' in with_advice(caught.value)
 
 
 async def test_an_advertised_name_that_cannot_be_reached() -> None:
