@@ -10,6 +10,7 @@ import ssl
 from datetime import UTC, datetime
 from typing import Final
 
+from ktui.adapters.authentication.der import Element, parse_der
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -19,7 +20,6 @@ _WARNING_WINDOW_S: Final = 30 * _DAY_S
 _CRITICAL_WINDOW_S: Final = 7 * _DAY_S
 _FINAL_FRACTION: Final = 0.25
 _PEM_BLOCK: Final = re.compile(r"-{5}BEGIN CERTIFICATE-{5}.*?-{5}END CERTIFICATE-{5}", re.DOTALL)
-_SEQUENCE: Final = 0x30
 _VERSION: Final = 0xA0
 _TIME_FORMATS: Final = {0x17: "%y%m%d%H%M%SZ", 0x18: "%Y%m%d%H%M%SZ"}
 """The formats of UTCTime and GeneralizedTime by ASN.1 tag (RFC 5280, 4.1.2.5)."""
@@ -81,19 +81,11 @@ def parse_validity(certificate: bytes) -> CertificateValidity | None:
     if the version is present (RFC 5280, 4.1).
     """
     try:
-        _, body, _ = _read_element(certificate, 0)
-        _, position, _ = _read_element(certificate, body)
-        first_tag, _, end = _read_element(certificate, position)
-        for _ in range(4 if first_tag == _VERSION else 3):
-            position = end
-            tag, content_start, end = _read_element(certificate, position)
-        if tag != _SEQUENCE:
-            return None
-        begins, position = _read_time(certificate, content_start)
-        ends, _ = _read_time(certificate, position)
-    except (IndexError, ValueError, KeyError):
+        fields = parse_der(certificate)[0]
+        validity = fields[4 if fields[0].tag == _VERSION else 3]
+        return CertificateValidity(_read_time(validity[0]), _read_time(validity[1]))
+    except (ValueError, KeyError):
         return None
-    return CertificateValidity(begins, ends)
 
 
 def client_certificate_validity(settings: TlsSettings) -> CertificateValidity | None:
@@ -109,22 +101,9 @@ def client_certificate_validity(settings: TlsSettings) -> CertificateValidity | 
         return None
 
 
-def _read_element(data: bytes, position: int) -> tuple[int, int, int]:
-    """Return the tag of the DER element at a position, and the start and end of its content (X.690, 8.1).
-
-    Raises IndexError or ValueError if the data is truncated.
-    """
-    tag, length, position = data[position], data[position + 1], position + 2
-    if length > 127:
-        width = length & 127
-        length, position = int.from_bytes(data[position : position + width], "big"), position + width
-    if position + length > len(data):
-        raise ValueError(length)
-    return tag, position, position + length
-
-
-def _read_time(data: bytes, position: int) -> tuple[float, int]:
-    """Parse the DER time at a position, and return it in epoch seconds with the position that follows it."""
-    tag, begin, end = _read_element(data, position)
-    parsed = datetime.strptime(data[begin:end].decode("ascii"), _TIME_FORMATS[tag]).replace(tzinfo=UTC)
-    return parsed.timestamp(), end
+def _read_time(element: Element) -> float:
+    """Return a UTCTime or GeneralizedTime in epoch seconds. Raises KeyError or ValueError for anything else."""
+    parsed = datetime.strptime(element.octets().decode("ascii"), _TIME_FORMATS[element.tag]).replace(
+        tzinfo=UTC
+    )
+    return parsed.timestamp()

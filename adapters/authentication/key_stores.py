@@ -1,6 +1,6 @@
 """Loads the trust stores and key stores that Java clients configure, as PEM text.
 
-JKS and PKCS12 stores would need another library, so errors explain how to convert them.
+PEM, JKS and PKCS12 are read directly. For other formats, the error explains how to convert the file.
 """
 
 from __future__ import annotations
@@ -8,13 +8,17 @@ from __future__ import annotations
 import re
 import shlex
 import ssl
+from collections.abc import Callable
 from enum import Enum, auto
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.authentication.certificate_validity import parse_validity
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.text_files import decode_text_file, is_utf_16, read_bytes
+from ktui.adapters.common.password_hints import describe_stray_whitespace
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.text_files import decode_text_file, read_bytes
+from ktui.frozen import frozen
 
 _MAX_STORE_BYTES: Final = 16 << 20
 _PEM_BLOCK: Final = re.compile(r"-{5}BEGIN ([A-Z0-9 ]+)-{5}(.*?)-{5}END \1-{5}", re.DOTALL)
@@ -26,7 +30,12 @@ _CONVERSION_COMMANDS: Final = {
     "CMS": "openssl pkcs7 -print_certs -in {path} -out {pem}",
 }
 """The conversion command for each kind of PEM certificate block that the ssl module cannot read."""
-_JKS_MAGIC: Final = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
+_JKS_MAGIC: Final = b"\xfe\xed\xfe\xed"
+_JCEKS_MAGIC: Final = b"\xce\xce\xce\xce"
+_PKCS12_HEADER: Final = re.compile(
+    rb"\x30(?:[\x00-\x80]|\x81.|\x82..|\x83...|\x84....)\x02\x01\x03", re.DOTALL
+)
+"""A sequence of any length that starts with version 3 (RFC 7292, 4)."""
 _SEQUENCE: Final = 0x30
 _SIGNED_DATA: Final = b"\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02"
 _TEXT: Final = re.compile(rb"[\t\n\r\x20-\x7e]*")
@@ -41,25 +50,103 @@ class StorePurpose(Enum):
     IDENTITY = "identity"
 
 
+class StorePasswordError(ConfigError):
+    """Raised when a JKS or PKCS12 password is missing or wrong. `setting` names the property to fix."""
+
+    def __init__(self, message: str, setting: str) -> None:
+        super().__init__(message)
+        self.setting = setting
+
+
+@frozen
+class StoreOptions:
+    """The settings that apply only to JKS and PKCS12 stores."""
+
+    prefix: str = "ssl.keystore"
+    """The start of the store's property names, for error messages."""
+    read_password: Callable[[], Secret | None] = lambda: None
+    """A function, so that an unusable password setting does not matter for a PEM file."""
+    key_password: Secret | None = None
+    """The key's password, if it differs from the store's."""
+    key_password_name: str = "ssl.key.password"
+    alias: str | None = None
+    trusted: str | None = None
+    """The trusted CAs as PEM, which help to choose among several keys."""
+
+
+@frozen
+class LoadedStore:
+    """A store's content as PEM text."""
+
+    pem: Secret
+    key_choice: str = ""
+    """A phrase that says which of several keys was chosen, or an empty string."""
+
+
 def read_pem_store(path: str, what: str, role: StorePurpose, *, given_type: str | None = None) -> str:
-    """Read a trust store or key store as PEM text. The format is detected from the content, not from `given_type`.
+    """Read a store that needs no password as PEM text. Raises ConfigError."""
+    return read_store(path, what, role, StoreOptions(f"ssl.{_store_name(role)}"), given_type).pem.reveal()
+
+
+def read_store(
+    path: str, what: str, role: StorePurpose, options: StoreOptions, given_type: str | None = None
+) -> LoadedStore:
+    """Read a trust store or key store. The format is detected from the content, not from `given_type`.
 
     Raises ConfigError, with conversion instructions if the format is unsupported.
     """
     try:
         data = read_bytes(path, largest=_MAX_STORE_BYTES)
-        is_text = b"-----BEGIN " in data or is_utf_16(data)
+        is_java = data.startswith(_JKS_MAGIC) or _PKCS12_HEADER.match(data) is not None
+        is_text = not is_java and b"-----BEGIN " in data.replace(b"\0", b"")  # UTF-16 has NUL bytes.
         text = decode_text_file(data, path, otherwise="latin-1") if is_text else ""
     except ConfigError as error:
         raise ConfigError(f"{what}: {error}") from None
+    if is_java:
+        return _read_java_store(data, f"{what}: {path}", role, options)
     if text:
-        return validate_pem(text, what, role, path=path)
+        return LoadedStore(Secret(validate_pem(text, what, role, path=path)))
     kind = detect_store_kind(data, given_type)
     if kind is StoreKind.CERTIFICATE and role is StorePurpose.TRUST:
-        return ssl.DER_cert_to_PEM_cert(data)
+        return LoadedStore(Secret(ssl.DER_cert_to_PEM_cert(data)))
     raise ConfigError(
         f"{what}: {path} {conversion_advice(kind, path, given_type, has_key=role is StorePurpose.IDENTITY)}"
     )
+
+
+def _store_name(role: StorePurpose) -> str:
+    return "truststore" if role is StorePurpose.TRUST else "keystore"
+
+
+def _read_java_store(data: bytes, subject: str, role: StorePurpose, options: StoreOptions) -> LoadedStore:
+    """Decode a JKS or PKCS12 store. Raises ConfigError, whose message starts with `subject`."""
+    from ktui.adapters.authentication.java_stores.model import KeyPasswordError, PasswordError, StoreError
+    from ktui.adapters.authentication.java_stores.reader import client_key, trusted_certificates
+
+    password, setting = options.read_password(), f"{options.prefix}.password"
+    try:
+        if role is StorePurpose.TRUST:
+            return LoadedStore(Secret(trusted_certificates(data, password)))
+        key = client_key(data, password, options.key_password, options.alias, options.trusted)
+    except PasswordError:
+        raise _password_error(f"{subject} cannot be opened", setting, password) from None
+    except KeyPasswordError:
+        if password or options.key_password:
+            setting = options.key_password_name
+        failure = f"{subject} has a private key that cannot be decrypted"
+        raise _password_error(failure, setting, options.key_password) from None
+    except StoreError as error:
+        raise ConfigError(f"{subject} {error}") from None
+    return LoadedStore(key.pem, key.choice and f"{key.choice}; set {options.prefix}.alias to use another")
+
+
+def _password_error(failure: str, setting: str, password: Secret | None) -> StorePasswordError:
+    """Build the error for a missing or wrong password. The formats cannot distinguish a wrong one from damage."""
+    if not password:
+        return StorePasswordError(f"{failure}: set {setting}", setting)
+    stray = describe_stray_whitespace(password)
+    hint = f" (the password {stray})" if stray else ""
+    return StorePasswordError(f"{failure}: {setting} is wrong{hint}, or the file is damaged", setting)
 
 
 def validate_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE") -> str:
@@ -120,6 +207,7 @@ class StoreKind(Enum):
 
     EMPTY = auto()
     JKS = auto()
+    JCEKS = auto()
     PKCS12 = auto()
     CERTIFICATE = auto()
     """A single DER certificate, which is the default export format on Windows."""
@@ -135,6 +223,10 @@ def detect_store_kind(data: bytes, given_type: str | None) -> StoreKind:
         return StoreKind.EMPTY
     if data.startswith(_JKS_MAGIC):
         return StoreKind.JKS
+    if data.startswith(_JCEKS_MAGIC):
+        return StoreKind.JCEKS
+    if _PKCS12_HEADER.match(data):
+        return StoreKind.PKCS12
     if data[0] == _SEQUENCE and len(data) > 1 and data[1] >= 0x80:
         return _detect_der_kind(data)
     is_detectable = (given_type or "").upper() in _DETECTABLE_TYPES
@@ -142,13 +234,13 @@ def detect_store_kind(data: bytes, given_type: str | None) -> StoreKind:
 
 
 def _detect_der_kind(data: bytes) -> StoreKind:
-    """Classify DER data by the start of its outermost sequence (RFC 7292, 5958 and 2315)."""
+    """Classify DER data by the start of its outermost sequence (RFC 5958 and 2315)."""
     if parse_validity(data) is not None:
         return StoreKind.CERTIFICATE
     content = data[2 + (data[1] & 0x7F) :]
     if content.startswith((b"\x02\x01\x00", b"\x02\x01\x01")):
         return StoreKind.KEY
-    return StoreKind.PKCS7 if content.startswith(_SIGNED_DATA) else StoreKind.PKCS12
+    return StoreKind.PKCS7 if content.startswith(_SIGNED_DATA) else StoreKind.OTHER
 
 
 def conversion_advice(kind: StoreKind, path: str, given_type: str | None, *, has_key: bool) -> str:
@@ -171,16 +263,17 @@ def conversion_advice(kind: StoreKind, path: str, given_type: str | None, *, has
             instructions = f"openssl pkcs7 -inform DER -print_certs -in {source} -out {pem}"
             return f"is a PKCS7 file; convert it ({instructions}) and use the .pem file instead"
         case _:
-            return _java_store_advice(kind, path, given_type, pem, has_key=has_key)
+            return _java_store_advice(kind, path, given_type, has_key=has_key)
 
 
-def _java_store_advice(kind: StoreKind, path: str, given_type: str | None, pem: str, *, has_key: bool) -> str:
-    """Return instructions for converting a JKS, PKCS12 or unrecognized store to PEM."""
-    name = (given_type or "JKS").upper() if kind is StoreKind.OTHER else kind.name
-    source = _shell_quote(path)
-    pkcs12 = source if kind is StoreKind.PKCS12 else _shell_quote(f"{Path(path).stem}.p12")
-    to_pkcs12 = f"keytool -importkeystore -srckeystore {source} -destkeystore {pkcs12} -deststoretype PKCS12"
-    to_pem = f"openssl pkcs12 {'' if has_key else '-nokeys '}-in {pkcs12} -out {pem}"
-    steps = to_pem if kind is StoreKind.PKCS12 else f"{to_pkcs12}; {to_pem}"
-    instructions = f"Convert it ({steps}) and use the .pem file with store type PEM"
-    return f'is a {name} store, which is not supported. {instructions}. If openssl reports "unsupported", add -legacy'
+def _java_store_advice(kind: StoreKind, path: str, given_type: str | None, *, has_key: bool) -> str:
+    """Return instructions for converting a store of another Java type, such as JCEKS or BCFKS, to PKCS12."""
+    name = kind.name if kind is StoreKind.JCEKS else (given_type or "").upper()
+    if name in _DETECTABLE_TYPES:
+        return f"is not a JKS, PKCS12 or PEM {'keystore' if has_key else 'truststore'}, or it is damaged"
+    source, target = _shell_quote(path), _shell_quote(f"{Path(path).stem}-converted.p12")
+    command = (
+        f"keytool -importkeystore -srckeystore {source} -srcstoretype {shlex.quote(name)} "
+        f"-destkeystore {target} -deststoretype PKCS12"
+    )
+    return f"is a {name} store, which is not supported. Convert it ({command}) and use the .p12 file instead"

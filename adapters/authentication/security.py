@@ -119,6 +119,8 @@ class TlsSettings:
     reread: Callable[[], TlsSettings] | None = field(default=None, repr=False, compare=False)
     """A function that reloads the certificates and key, or loads them for the first time if the listener has no TLS.
     """
+    key_choice: str = ""
+    """A phrase that says which key was chosen from a keystore that has several, or an empty string."""
 
 
 @frozen

@@ -5,7 +5,14 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from ktui.adapters.authentication.key_stores import StorePurpose, normalize_pem, read_pem_store, validate_pem
+from ktui.adapters.authentication.key_stores import (
+    LoadedStore,
+    StoreOptions,
+    StorePurpose,
+    normalize_pem,
+    read_store,
+    validate_pem,
+)
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common.secret import Secret
@@ -20,11 +27,14 @@ def parse_tls_settings(properties: PropertyValues) -> TlsSettings:
 
     Raises ConfigError if a property is invalid or a store cannot be read.
     """
-    password = properties.text("ssl.key.password") or properties.text("ssl.keystore.password")
+    trusted = _load_trusted_certificates(properties)
+    identity = _load_client_identity(properties, trusted)
     return TlsSettings(
-        trusted=_load_trusted_certificates(properties),
-        identity=_load_client_identity(properties),
-        key_password=Secret(password) if password else None,
+        trusted=trusted,
+        identity=identity.pem if identity else None,
+        key_choice=identity.key_choice if identity else "",
+        key_password=_password(properties, "ssl.key.password")
+        or _password(properties, "ssl.keystore.password"),
         checks_host_name=_should_verify_host_name(properties),
         source=properties.what,
         reread=partial(parse_tls_settings, properties),
@@ -46,26 +56,42 @@ def _load_trusted_certificates(properties: PropertyValues) -> str | None:
     inline = properties.text("ssl.truststore.certificates")
     if inline is not None:
         return validate_pem(inline, properties.where("ssl.truststore.certificates"), StorePurpose.TRUST)
-    return _read_store(properties, "ssl.truststore", StorePurpose.TRUST)
+    options = StoreOptions("ssl.truststore", partial(_password, properties, "ssl.truststore.password"))
+    store = _read_store(properties, StorePurpose.TRUST, options)
+    return store.pem.reveal() if store else None
 
 
-def _load_client_identity(properties: PropertyValues) -> Secret | None:
+def _load_client_identity(properties: PropertyValues, trusted: str | None) -> LoadedStore | None:
     """Return the client's private key and certificate chain as PEM, or None if they are not configured."""
     chain, key = properties.text(_CHAIN), properties.text(_KEY)
     if chain is None and key is None:
-        store = _read_store(properties, "ssl.keystore", StorePurpose.IDENTITY)
-        return Secret(store) if store is not None else None
+        options = StoreOptions(
+            "ssl.keystore",
+            partial(_password, properties, "ssl.keystore.password"),
+            key_password=_password(properties, "ssl.key.password"),
+            alias=properties.text("ssl.keystore.alias"),
+            trusted=trusted,
+        )
+        return _read_store(properties, StorePurpose.IDENTITY, options)
     if chain is None or key is None:
         missing, given = (_CHAIN, _KEY) if chain is None else (_KEY, _CHAIN)
         raise properties.error(missing, f"required when {given} is set")
     key_pem = normalize_pem(key, properties.where(_KEY))
-    return Secret(key_pem + validate_pem(chain, properties.where(_CHAIN), StorePurpose.TRUST))
+    return LoadedStore(Secret(key_pem + validate_pem(chain, properties.where(_CHAIN), StorePurpose.TRUST)))
 
 
-def _read_store(properties: PropertyValues, prefix: str, role: StorePurpose) -> str | None:
-    """Return the PEM text of the store at `<prefix>.location`, or None if that property is not set."""
-    location = properties.text(f"{prefix}.location")
+def _read_store(properties: PropertyValues, role: StorePurpose, options: StoreOptions) -> LoadedStore | None:
+    """Read the store at `<prefix>.location`, or return None if that property is not set."""
+    key = f"{options.prefix}.location"
+    location = properties.text(key)
     if location is None:
         return None
-    where = properties.where(f"{prefix}.location")
-    return read_pem_store(location, where, role, given_type=properties.text(f"{prefix}.type"))
+    return read_store(
+        location, properties.where(key), role, options, properties.text(f"{options.prefix}.type")
+    )
+
+
+def _password(properties: PropertyValues, key: str) -> Secret | None:
+    """Return a password property, or None if it is not set."""
+    text = properties.text(key)
+    return Secret(text) if text else None

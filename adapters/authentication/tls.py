@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import os
+import re
 import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from ktui.adapters.authentication.ciphers import encrypt_private_key
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 
 _DESCRIPTORS = Path("/proc/self/fd")
+_PRIVATE_KEY = re.compile(r"-{5}BEGIN ([A-Z0-9 ]*PRIVATE KEY)-{5}.*?-{5}END \1-{5}\n?", re.DOTALL)
 
 
 def create_ssl_context(settings: TlsSettings) -> ssl.SSLContext:
@@ -53,15 +56,15 @@ def create_https_context(settings: TlsSettings | None) -> ssl.SSLContext | None:
 def _load_identity(context: ssl.SSLContext, settings: TlsSettings, identity: Secret) -> None:
     """Load the client's certificate chain and private key into the context. Raises ConfigError on failure."""
     password = settings.key_password.reveal() if settings.key_password else ""
-    with _temporary_key_file(identity.reveal().encode()) as path:
-        try:
+    try:
+        with _temporary_key_file(identity.reveal(), password) as (path, file_password):
             # Pass a callable, because without a password OpenSSL would prompt on the terminal.
-            context.load_cert_chain(path, password=lambda: password)
-        except ssl.SSLError as error:
-            reason = _describe_identity_error(error, settings.key_password_name, password)
-            raise ConfigError(f"{settings.source}: cannot use the client certificate: {reason}") from None
-        except (OSError, ValueError) as error:
-            raise ConfigError(f"{settings.source}: cannot use the client certificate: {error}") from None
+            context.load_cert_chain(path, password=lambda: file_password)
+    except ssl.SSLError as error:
+        reason = _describe_identity_error(error, settings.key_password_name, password)
+        raise ConfigError(f"{settings.source}: cannot use the client certificate: {reason}") from None
+    except (OSError, ValueError) as error:
+        raise ConfigError(f"{settings.source}: cannot use the client certificate: {error}") from None
 
 
 def _describe_identity_error(error: ssl.SSLError, setting: str, password: str) -> str:
@@ -78,22 +81,36 @@ def _describe_identity_error(error: ssl.SSLError, setting: str, password: str) -
 
 
 @contextmanager
-def _temporary_key_file(data: bytes) -> Iterator[str]:
-    """Yield the path of a file that contains `data`, because the ssl module reads keys only from files.
+def _temporary_key_file(pem: str, password: str) -> Iterator[tuple[str, str]]:
+    """Yield the path of a file with this key and chain, and its password. The ssl module reads keys only from files.
 
-    The file is in memory if the system supports that. Otherwise it is a private temporary file.
+    On Linux the file is in memory. Elsewhere it is a private temporary file, in which the key is always encrypted.
     """
     if hasattr(os, "memfd_create") and _DESCRIPTORS.exists():
-        descriptor = os.memfd_create("identity")
-        try:
-            os.write(descriptor, data)
-            yield str(_DESCRIPTORS / str(descriptor))
-        finally:
-            os.close(descriptor)
+        with os.fdopen(os.memfd_create("identity"), "wb") as memory:
+            memory.write(pem.encode())
+            memory.flush()
+            yield str(_DESCRIPTORS / str(memory.fileno())), password
         return
     import tempfile
 
+    pem, password = _with_encrypted_key(pem, password)
     with tempfile.NamedTemporaryFile(prefix="identity-") as file:
-        file.write(data)
+        file.write(pem.encode())
         file.flush()
-        yield file.name
+        yield file.name, password
+
+
+def _with_encrypted_key(pem: str, password: str) -> tuple[str, str]:
+    """Return the PEM text with only its first key, which OpenSSL uses, and the password that decrypts that key.
+
+    An unencrypted key is encrypted with a random password that is never stored. Raises ValueError if it is corrupt.
+    """
+    match = _PRIVATE_KEY.search(pem)
+    if match is None:
+        raise ValueError("no private key found")
+    key = match[0]
+    if match[1] != "ENCRYPTED PRIVATE KEY" and "Proc-Type: 4,ENCRYPTED" not in key:
+        password = os.urandom(32).hex()
+        key = encrypt_private_key(key, password)
+    return f"{key}\n{_PRIVATE_KEY.sub('', pem)}", password

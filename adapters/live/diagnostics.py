@@ -70,6 +70,8 @@ class ConnectionCheck:
     cluster_id: str | None = None
     mismatch: ClusterMismatchError | None = None
     """Set if all steps succeeded, but the address leads to another cluster."""
+    also_at: Address | None = None
+    """A working bootstrap address, if the cluster has only this broker and the address must therefore lead to it."""
 
     @property
     def is_ok(self) -> bool:
@@ -108,6 +110,8 @@ class ClientCertificateCheck:
     """The validity period of the client certificate."""
 
     lifetime: CertificateValidity
+    key_choice: str = ""
+    """A phrase that says which of the keystore's keys was chosen, if it has several."""
 
     @property
     def is_ok(self) -> bool:
@@ -132,7 +136,7 @@ async def diagnose_cluster(
     pool = BrokerPool(target.bootstrap_servers, security, connector=opener, identity=identity)
     try:
         if pool.own_certificate is not None:
-            yield ClientCertificateCheck(pool.own_certificate)
+            yield ClientCertificateCheck(pool.own_certificate, security.tls.key_choice)
         checks = await _check_addresses(BOOTSTRAP, target.bootstrap_servers, opener, target.timeout_s)
         for reported in filter(None, (cluster_id, *(check.cluster_id for check in checks))):
             identity.pin(reported)
@@ -152,13 +156,14 @@ async def diagnose_cluster(
             f"broker {broker.id}": Address(broker.host, broker.port)
             for broker in sorted(description.brokers, key=lambda broker: broker.id)
         }
+        also_at = next(check.address for check in checks if check.is_ok) if len(advertised) == 1 else None
         for check in await asyncio.gather(
             *(
                 check_connection(what, address, security, timeout_s=target.timeout_s, opener=opener)
                 for what, address in advertised.items()
             )
         ):
-            yield _with_mismatch(check, identity)
+            yield _with_mismatch(replace(check, also_at=also_at), identity)
         for check in await _foreign_controllers(target, pool, identity):
             yield check
     finally:

@@ -47,7 +47,7 @@ HIDDEN: Final = ("/brokers/ids", "/brokers/topics", "/brokers/topics/orders")
 class Server:
     """One ZooKeeper with a port for TLS beside the plain one."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, overrides: dict[str, str] | None = None) -> None:
         self.port, self.tls_port = claim_ports(folder, 2)
         store = {"location": str(CERTIFICATES / "server.pem"), "type": "PEM"}
         trusted = {"location": str(CERTIFICATES / "authority.pem"), "type": "PEM"}
@@ -63,6 +63,7 @@ class Server:
             "4lw.commands.whitelist": "*",
             **{f"ssl.keyStore.{key}": value for key, value in store.items()},
             **{f"ssl.trustStore.{key}": value for key, value in trusted.items()},
+            **(overrides or {}),
         }
         self._config, jaas = folder / "zoo.cfg", folder / "jaas.conf"
         self._config.write_text(properties_text(settings), encoding="ascii")

@@ -9,6 +9,7 @@ from typing import ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
+from ktui.adapters.authentication.key_stores import StorePasswordError
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConfigError, ConnectError, ConnectStep
@@ -23,6 +24,7 @@ from ktui.tui.connect.form_values import (
     CERTIFICATE,
     NAME,
     PRODUCTION,
+    STORE_PASSWORDS,
     build_entered_cluster,
     credential_fields,
     form_tls_settings,
@@ -146,6 +148,8 @@ class ConnectForm(FormScreen):
                 add_profile(self._file, cluster.target.name, cluster.settings)
         except ConnectError as failure:
             return _request_tls_file(failure, values) or FormOutcome(False, safe(with_advice(failure)))
+        except StorePasswordError as error:
+            return _request_store_password(error, values)
         except ConfigError as error:
             return _field_error_outcome(safe(str(error)))
         except AdapterError as error:
@@ -182,6 +186,14 @@ def _field_error_outcome(message: str) -> FormOutcome:
         if found:
             return FormOutcome(False, errors={key: reason})
     return FormOutcome(False, message)
+
+
+def _request_store_password(error: StorePasswordError, values: Mapping[str, str]) -> FormOutcome:
+    """Return an outcome that asks for a store's password, or reports that the entered one is wrong."""
+    field = STORE_PASSWORDS[error.setting]
+    if values.get(field.key):
+        return FormOutcome(False, errors={field.key: "is wrong, or the file is damaged"})
+    return FormOutcome(False, f"Enter the {field.label.lower()}.", fields=(field,))
 
 
 def _request_tls_file(failure: ConnectError, values: Mapping[str, str]) -> FormOutcome | None:

@@ -23,10 +23,16 @@ from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 ADDRESS: Final = FieldSpec(
     "address", "Address", required=True, hint="broker or ZooKeeper HOST:PORT, or client.properties"
 )
-CA_CERTIFICATE: Final = FieldSpec("ca", "CA certificate", hint="path to a PEM file")
+CA_CERTIFICATE: Final = FieldSpec("ca", "CA certificate", hint="path to a PEM, JKS or PKCS12 file")
 CERTIFICATE: Final = FieldSpec(
-    "certificate", "Client certificate", hint="PEM file with the certificate and its private key"
+    "certificate", "Client certificate", hint="PEM, JKS or PKCS12 file with the private key"
 )
+STORE_PASSWORDS: Final = {
+    "ssl.truststore.password": FieldSpec("truststore_password", "Truststore password", kind=FieldKind.SECRET),
+    "ssl.keystore.password": FieldSpec("keystore_password", "Keystore password", kind=FieldKind.SECRET),
+    "ssl.key.password": FieldSpec("key_password", "Key password", kind=FieldKind.SECRET),
+}
+"""The field for each store password, by property name."""
 NAME: Final = FieldSpec("name", "Save as", hint="name for `ktui -p NAME`; passwords are never saved")
 PRODUCTION: Final = FieldSpec(
     "production", "Production", value="yes", kind=FieldKind.CHOICE, choices=("yes", "no"),
@@ -58,7 +64,7 @@ def credential_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
 def prefilled_fields(found: Mapping[str, str]) -> tuple[FieldSpec, ...]:
     """Return the form fields for the values that were extracted from pasted text, with those values filled in."""
     login = credential_fields(PASSWORD_MECHANISMS) if "user" in found else ()
-    specs = (ADDRESS, CA_CERTIFICATE, CERTIFICATE, *login)
+    specs = (ADDRESS, CA_CERTIFICATE, CERTIFICATE, *STORE_PASSWORDS.values(), *login)
     return tuple(replace(spec, value=found[spec.key]) for spec in specs if spec.key in found)
 
 
@@ -93,9 +99,8 @@ class EnteredCluster:
 
 def form_tls_settings(values: Mapping[str, str]) -> TlsSettings:
     """Build TLS settings from the form's certificate fields. Raises ConfigError if a file cannot be used."""
-    return parse_client_security(
-        _as_config_table({"security.protocol": "SSL", **_tls_properties(values)}), takes_inline_secrets=True
-    ).tls
+    settings = {"security.protocol": "SSL", **_tls_properties(values), **_store_passwords(values)}
+    return parse_client_security(_as_config_table(settings), takes_inline_secrets=True).tls
 
 
 def build_entered_cluster(
@@ -108,7 +113,7 @@ def build_entered_cluster(
     client = {"security.protocol": entrance.protocol.value} | (
         _tls_properties(values) if entrance.has_tls else {}
     )
-    secrets: dict[str, str] = {}
+    secrets = _store_passwords(values) if entrance.has_tls else {}
     if entrance.mechanisms:
         client |= {"sasl.mechanism": values["mechanism"], "sasl.username": values["user"]}
         secrets["sasl.password"] = values["password"]
@@ -142,9 +147,12 @@ def _tls_properties(values: Mapping[str, str]) -> dict[str, str]:
         if file := values.get(key, "").strip():
             # In a profile, a relative path would be resolved against the configuration file's directory.
             settings[setting] = str(_as_config_table({}).resolve_path(file).absolute())
-    if "ssl.keystore.location" in settings:
-        settings["ssl.keystore.type"] = "PEM"
     return settings
+
+
+def _store_passwords(values: Mapping[str, str]) -> dict[str, str]:
+    """Return the store passwords that were entered, by property name."""
+    return {setting: values[spec.key] for setting, spec in STORE_PASSWORDS.items() if values.get(spec.key)}
 
 
 def _as_config_table(settings: Mapping[str, str]) -> ConfigTable:

@@ -35,9 +35,12 @@ _LINE_CONTINUATION: Final = re.compile(r"(?<!\\)((?:\\\\)*)\\(?:\r\n?|\n)")
 _HTTP_URL: Final = re.compile(r"^https?://(?P<place>[^/]+)/.*$")
 _URL_CREDENTIALS: Final = re.compile(r"(?:^\W*+(?P<web>https?://)?+|(?<=@)(?P<place>[^\s,;@]++))[^@]*@")
 """The credentials before an `@`, with any address that precedes them. A password may contain any address separator."""
-_PEM_SETTINGS: Final = {
+_STORE_SETTINGS: Final = {
     "ca": ("ssl.ca.location", "ssl.truststore.location"),
+    "truststore_password": ("ssl.truststore.password",),
     "certificate": ("ssl.keystore.location",),
+    "keystore_password": ("ssl.keystore.password",),
+    "key_password": ("ssl.key.password",),
 }
 
 
@@ -119,10 +122,9 @@ def _parse_brokers(value: str) -> list[str]:
 
 def _security_fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     """Yield the (field key, value) pairs for the certificates and credentials in the client settings."""
-    for field, names in _PEM_SETTINGS.items():
-        file = next((client[name] for name in names if client.get(name)), "")
-        if file and not file.lower().endswith((".jks", ".p12", ".pfx")):
-            yield field, file
+    for field, names in _STORE_SETTINGS.items():
+        if value := next((client[name] for name in names if client.get(name)), ""):
+            yield field, value
     login = {name: value for name, value in client.items() if name.startswith("sasl.")}
     if not login:
         return

@@ -14,6 +14,7 @@ from ktui.adapters.authentication.oauth import TokenError
 from ktui.adapters.authentication.security import PasswordLogin, Security
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
 from ktui.adapters.common.open_files import TOO_MANY_OPEN_FILES
+from ktui.adapters.common.password_hints import describe_stray_whitespace
 from ktui.adapters.tunnels.tunnel import TunnelError
 
 _NOT_TLS = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNEXPECTED_MESSAGE", "HTTP_REQUEST"})
@@ -109,12 +110,19 @@ def describe_sasl_error(error: BaseException, security: Security, offered: Seque
         case code if code == SASL_AUTHENTICATION_FAILED:
             message = error.args[0] if error.args else None
             reason = printable(message) if isinstance(message, str) and message else "authentication failed"
-            return reason + (_ENCODING_HINT if isinstance(login, PasswordLogin) and login.other else "")
+            return reason + (_password_hint(login) if isinstance(login, PasswordLogin) else "")
     if isinstance(error, TokenError):
         return str(error)
     if type(error).__name__ == "IncompatibleBrokerVersion":
         return f"this node does not use SASL, but security.protocol is {security.protocol}"
     return "malformed authentication response"
+
+
+def _password_hint(login: PasswordLogin) -> str:
+    """Return a clause about invisible characters or the encoding of rejected credentials, or an empty string."""
+    if (stray := describe_stray_whitespace(login.password)) is not None:
+        return f"; the password {stray}"
+    return _ENCODING_HINT if login.other else ""
 
 
 def describe_disconnect(error: BaseException, security: Security, *, is_first: bool) -> str:
@@ -166,9 +174,8 @@ def _describe_tls_error(error: ssl.SSLError, security: Security) -> str:
             return "the server appears to require a client certificate (ssl.keystore.location)"
         if (when := _certificate_validity_problem(security)) is not None:
             return f"the server rejected the client certificate, which {when}"
-        return (
-            f"the server appears to have rejected the client certificate: {reason.replace('_', ' ').lower()}"
-        )
+        alert = reason.replace("_", " ").lower()
+        return f"the server appears to have rejected the client certificate: {alert}{_key_choice(security)}"
     if isinstance(error, ssl.SSLEOFError) or not reason:
         return "the connection was closed during the handshake; perhaps the port does not use TLS"
     return f"the handshake failed: {reason.replace('_', ' ').lower()}"
@@ -189,7 +196,13 @@ def _describe_close_after_handshake(security: Security) -> str:
         return f"the connection was closed after the handshake: the client certificate {when}"
     return (
         "the connection was closed after the handshake; the server may have rejected the client certificate"
+        + _key_choice(security)
     )
+
+
+def _key_choice(security: Security) -> str:
+    """Return a remark that names the chosen key if the keystore has several, or an empty string."""
+    return f" ({security.tls.key_choice})" if security.tls.key_choice else ""
 
 
 def _certificate_validity_problem(security: Security) -> str | None:

@@ -8,12 +8,13 @@ Both the spelling of Kafka's `--zk-tls-config-file` (`zookeeper.ssl.keystore.loc
 from __future__ import annotations
 
 import ssl
-from collections.abc import Mapping
-from dataclasses import replace
+from collections.abc import Callable, Mapping
+from dataclasses import field, replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.authentication.key_stores import StorePurpose, read_pem_store
+from ktui.adapters.authentication.key_stores import StoreOptions, StorePurpose, read_store
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import create_ssl_context
 from ktui.adapters.common.errors import ConfigError
@@ -33,6 +34,7 @@ from ktui.frozen import frozen
 _TRUE: Final = frozenset({"true"})
 _TRUST_STORE: Final = "zookeeper.ssl.truststore.location"
 _KEY_STORE: Final = "zookeeper.ssl.keystore.location"
+_KEY_PASSWORD: Final = "zookeeper.ssl.keystore.password"
 _MAX_SECRET_BYTES: Final = 1 << 16
 _REVOCATION_KEYS: Final = ("zookeeper.ssl.crl.enable", "zookeeper.ssl.ocsp.enable")
 
@@ -42,22 +44,38 @@ class ZkTls:
     """The TLS settings for ZooKeeper. Without `trusted`, the system's CAs are used."""
 
     trusted: str | None = None
-    """The path of a PEM file with the trusted CA certificates."""
+    """The path of the truststore: a PEM, JKS or PKCS12 file."""
     identity: str | None = None
-    """The path of a PEM file with the certificate chain and the private key."""
+    """The path of the keystore: a PEM, JKS or PKCS12 file."""
     key_password: Secret | None = None
+    """The password of both the keystore and its key. ZooKeeper does not allow the two to differ."""
     checks_host_name: bool = True
+    read_trust_password: Callable[[], Secret | None] = field(default=lambda: None, repr=False, compare=False)
+    alias: str | None = None
+    """The key to use if the keystore has several."""
 
     def context(self) -> ssl.SSLContext:
         """Create a client SSL context. Raises ConfigError if a file cannot be used."""
+        trusted = identity = None
+        if self.trusted:
+            options = StoreOptions("zookeeper.ssl.truststore", self.read_trust_password)
+            trusted = read_store(self.trusted, _TRUST_STORE, StorePurpose.TRUST, options).pem.reveal()
+        if self.identity:
+            options = StoreOptions(
+                "zookeeper.ssl.keystore",
+                lambda: self.key_password,
+                key_password=self.key_password,
+                key_password_name=_KEY_PASSWORD,
+                alias=self.alias,
+                trusted=trusted,
+            )
+            identity = read_store(self.identity, _KEY_STORE, StorePurpose.IDENTITY, options).pem
         settings = TlsSettings(
-            trusted=read_pem_store(self.trusted, _TRUST_STORE, StorePurpose.TRUST) if self.trusted else None,
-            identity=Secret(read_pem_store(self.identity, _KEY_STORE, StorePurpose.IDENTITY))
-            if self.identity
-            else None,
+            trusted=trusted,
+            identity=identity,
             key_password=self.key_password,
             checks_host_name=self.checks_host_name,
-            key_password_name="zookeeper.ssl.keystore.password",
+            key_password_name=_KEY_PASSWORD,
             source=self.identity or self.trusted or "zookeeper.ssl",
         )
         return create_ssl_context(settings)
@@ -151,6 +169,8 @@ def _parse_tls(properties: Mapping[str, str], label: str) -> ZkTls | None:
         identity=properties.get(_KEY_STORE) or None,
         key_password=_store_password(properties, "keystore", label),
         checks_host_name=_checks_host_name(properties),
+        read_trust_password=partial(_store_password, properties, "truststore", label),
+        alias=properties.get("zookeeper.ssl.keystore.alias") or None,
     )
     try:
         tls.context()

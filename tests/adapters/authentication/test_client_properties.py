@@ -164,9 +164,8 @@ def test_oauth() -> None:
             "ssl.keystore.certificate.chain: required when ssl.keystore.key is set",
         ),
         (
-            ["security.protocol=SSL", f"ssl.keystore.location={PKCS12}", "ssl.keystore.password=hunter2"],
-            f"line 2: ssl.keystore.location: {PKCS12} is a PKCS12 store, which is not supported. Convert it "
-            f"(openssl pkcs12 -in {PKCS12} -out client.pem)",
+            ["security.protocol=SSL", f"ssl.keystore.location={PKCS12}", "ssl.keystore.password=hunter22"],
+            f"line 2: ssl.keystore.location: {PKCS12} cannot be opened: ssl.keystore.password is wrong",
         ),
     ],
 )
@@ -174,14 +173,16 @@ def test_complaints(lines: list[str], expected: str) -> None:
     assert complaint(*lines).startswith(expected)
 
 
-def test_a_jks_store_says_how_to_convert_it(tmp_path: Path) -> None:
+def test_a_jceks_store_says_how_to_convert_it(tmp_path: Path) -> None:
     store = tmp_path / "trust.jks"
-    store.write_bytes(b"\xfe\xed\xfe\xed\0\0\0\2")
+    store.write_bytes(b"\xce\xce\xce\xce\0\0\0\2")
     message = complaint(
         "security.protocol=SSL", f"ssl.truststore.location={store}", "ssl.truststore.password=hunter2"
     )
-    assert f"keytool -importkeystore -srckeystore {store} -destkeystore trust.p12" in message
-    assert "openssl pkcs12 -nokeys -in trust.p12 -out trust.pem" in message
+    assert (
+        f"keytool -importkeystore -srckeystore {store} -srcstoretype JCEKS -destkeystore trust-converted.p12"
+        in message
+    )
 
 
 def test_blanks_at_the_end_of_a_password_go_as_java_takes_them_off() -> None:
@@ -239,8 +240,3 @@ def test_a_login_by_kerberos(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "sasl.kerberos.service.name: required" in complaint(*KERBEROS)
     monkeypatch.setattr(client_properties, "find_spec", lambda _: None)
     assert "install 'kafka-ktui[kerberos]'" in complaint(*KERBEROS)
-
-
-def test_a_pkcs12_store_of_java_8_needs_another_option() -> None:
-    told = complaint("security.protocol=SSL", f"ssl.keystore.location={PKCS12}")
-    assert told.endswith('. If openssl reports "unsupported", add -legacy')

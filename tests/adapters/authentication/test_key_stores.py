@@ -54,10 +54,10 @@ def test_certificates_are_the_same_however_they_were_saved(tmp_path: Path) -> No
         (CLIENT[KEY_BEGINS:].encode(), StorePurpose.IDENTITY, "no certificate found, only PRIVATE KEY"),
         (CLIENT[KEY_BEGINS:].encode(), StorePurpose.TRUST, "no certificate found, only PRIVATE KEY"),
         (DER, StorePurpose.IDENTITY, "is a DER certificate without a private key"),
-        (b"\xfe\xed\xfe\xed\0\0\0\2", StorePurpose.TRUST,
-         "openssl pkcs12 -nokeys -in truststore.p12 -out truststore.pem"),
-        (b"\xfe\xed\xfe\xed\0\0\0\2", StorePurpose.IDENTITY, "openssl pkcs12 -in truststore.p12 -out truststore.pem"),
-        ((CERTIFICATES / "client.p12").read_bytes(), StorePurpose.IDENTITY, "is a PKCS12 store"),
+        (b"\xfe\xed\xfe\xed\0\0\0\2", StorePurpose.TRUST, "is damaged: the data is truncated"),
+        (b"\xce\xce\xce\xce\0\0\0\2", StorePurpose.IDENTITY, "is a JCEKS store, which is not supported"),
+        (b"\xef\xbf\xbd\0\0\0\2", StorePurpose.TRUST, "is not a JKS, PKCS12 or PEM truststore, or it is damaged"),
+        ((CERTIFICATES / "client.p12").read_bytes(), StorePurpose.IDENTITY, "set ssl.keystore.password"),
     ],
 )  # fmt: skip
 def test_a_store_that_cannot_be_used_is_told_by_what_it_is(

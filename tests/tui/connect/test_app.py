@@ -19,6 +19,7 @@ from ktui.tui.connect import form
 from ktui.tui.connect.app import ConnectApp
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, RunCommand, UseProfile
 from ktui.tui.profiles.config import read_config
+from tests.support.keytool_stores import STORES
 from tests.support.network.strangers import Stranger, black_hole, closed_port, tls_server, web_server
 from tests.support.patience import PATIENCE_S
 
@@ -110,6 +111,21 @@ async def test_only_an_address_is_asked_for_until_the_port_speaks_tls(tmp_path: 
             await pilot.press(*"/nowhere.pem", "enter")
             await wait_for(app, pilot, "/nowhere.pem cannot be read")
             assert server.address in lines(app)
+
+
+async def test_a_store_password_is_asked_for_when_the_store_needs_one(tmp_path: Path) -> None:
+    app = made(tmp_path)
+    async with app.run_test(size=(80, 24)) as pilot:
+        await pilot.press("enter")
+        await wait_for(app, pilot, "Address *")
+        app.post_message(
+            Paste(f"bootstrap.servers={closed_port()}\nssl.truststore.location={STORES}/trust.p12")
+        )
+        await wait_for(app, pilot, "CA certificate")
+        await pilot.press("ctrl+s")
+        await wait_for(app, pilot, "Enter the truststore password.")
+        await pilot.press("x", "enter")
+        await wait_for(app, pilot, "is wrong, or the file is damaged")
 
 
 async def test_a_name_is_asked_for_with_a_key(tmp_path: Path) -> None:

@@ -16,10 +16,13 @@ from ktui.tui.connect.form_values import (
     build_entered_cluster,
     credential_fields,
     form_tls_settings,
+    prefilled_fields,
     validate_connection_form,
 )
+from ktui.tui.connect.pasted import parse_connection_text
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.writing import add_profile
+from tests.support.keytool_stores import VARIANTS
 
 CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
 BROKERS: Final = (Address("a", 1), Address("b", 2))
@@ -77,6 +80,17 @@ def test_what_was_saved_can_be_read_again(tmp_path: Path, monkeypatch: pytest.Mo
     assert told.target.security is not None
     assert security.tls.trusted == told.target.security.tls.trusted == form_tls_settings(files).trusted
     assert security.tls.identity is not None
+
+
+def test_pasted_store_passwords_reach_the_target_and_never_the_file(tmp_path: Path) -> None:
+    values = parse_connection_text(f"bootstrap.servers=a:1\n{VARIANTS['pkcs12-key-password'].properties()}")
+    assert {spec.key for spec in prefilled_fields(values)} == set(values)
+    entered = build_entered_cluster({**values, "name": "p"}, DetectedSecurity(BROKERS, has_tls=True))
+    assert entered.target.security is not None
+    assert entered.target.security.tls.identity is not None
+    add_profile(file := tmp_path / "config.toml", "p", entered.settings)
+    assert "secret" not in file.read_text()
+    assert file.read_text().count('.password" = { prompt = true }') == 3
 
 
 def test_every_mechanism_that_is_offered_can_be_used() -> None:

@@ -112,6 +112,8 @@ def finding_lines(finding: DiagnosticResult, *, is_coloured: bool) -> Iterator[s
         return
     if isinstance(finding, ClientCertificateCheck):
         yield f"  {'client':<10} {_format_certificate(finding.lifetime, is_coloured)}"
+        if finding.key_choice:
+            yield f"  {'':<10} using {safe(finding.key_choice)}"
         return
     if finding.reason is not None:
         yield colourise(f"  cluster    {safe(finding.reason)}", Tone.BAD, is_coloured=is_coloured)
@@ -156,8 +158,14 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
     )
     yield f"{prefix}: {passed}{failed}"
     if attempt.failed is not None:
-        hint = connection_advice(attempt.failed, attempt.reason or "", is_advertised=attempt.is_advertised)
-        yield f"  {'':<10} hint: {hint}"
+        hint = connection_advice(
+            attempt.failed,
+            attempt.reason or "",
+            is_advertised=attempt.is_advertised,
+            address=str(attempt.address),
+            also_at=None if attempt.also_at is None else str(attempt.also_at),
+        )
+        yield f"  {'':<10} hint: {safe(hint)}"
 
 
 def _format_certificate(lifetime: CertificateValidity, is_coloured: bool) -> str:

@@ -143,6 +143,13 @@ async def test_a_refusal_cannot_steer_the_terminal() -> None:
     assert await refusal(stub(verdict(58, "no\x1b[2J"))) == "no?[2J"
 
 
+async def test_a_rejected_password_with_stray_whitespace_is_pointed_out() -> None:
+    opener = ConnectionOpener(parse_security(PLAIN.replace("s3cret", "s3cret "), "client.properties"))
+    async with running(node := stub(verdict(58))):
+        with pytest.raises(ConnectError, match=r"authentication failed; the password ends with whitespace$"):
+            await opener.open(node.address, timeout_s=5)
+
+
 async def test_a_refusal_without_a_message() -> None:
     assert await refusal(stub(verdict(58))) == "authentication failed"
 

@@ -57,7 +57,7 @@ def test_tls_by_kafkas_names_and_by_zookeepers() -> None:
         ("java.security.auth.login.config=/none.conf", "/none.conf cannot be read"),
         (
             f"zookeeper.ssl.client.enable=true\nzookeeper.ssl.truststore.location={PKCS12}",
-            "is a PKCS12 store",
+            "cannot be opened: set zookeeper.ssl.truststore.password",
         ),
         ("zookeeper.ssl.client.enable=true\nzookeeper.ssl.keystore.location=/none.pem", "/none.pem"),
         ("zookeeper.ssl.client.enable=true\nzookeeper.ssl.truststore.location=/none.pem", "/none.pem"),

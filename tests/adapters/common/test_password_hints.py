@@ -1,0 +1,22 @@
+"""Invisible characters in passwords are reported, and ordinary passwords are not."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.common.password_hints import describe_stray_whitespace
+from ktui.adapters.common.secret import Secret
+
+
+@pytest.mark.parametrize(
+    ("password", "hint"),
+    [
+        ("correct horse ü", None),
+        ("secret ", "ends with whitespace"),
+        ("\tsecret", "starts with whitespace"),
+        ("secret\nuser: ops", "contains a line break"),
+        ("sec\N{NO-BREAK SPACE}ret", "contains a no-break space"),
+    ],
+)
+def test_hints(password: str, hint: str | None) -> None:
+    assert describe_stray_whitespace(Secret(password)) == hint
