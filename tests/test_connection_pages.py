@@ -1,0 +1,185 @@
+"""Every configuration in the connection pages loads, and means what its page says. Nothing here opens a connection."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from pathlib import Path
+from typing import Final
+
+import click
+import pytest
+
+from ktui.adapters.authentication import client_properties
+from ktui.adapters.authentication.client_properties import read_security
+from ktui.adapters.authentication.msk_iam import aws_region
+from ktui.adapters.authentication.security import AwsLogin, KerberosLogin, OAuthLogin, PasswordLogin, Security
+from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.client.connections.socket_opener import apply_address_overrides
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.tunnels.parse import parse_via
+from ktui.adapters.zookeeper.connection.zk_config import read_zk_config
+from ktui.tui.cli.root import command_line
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.connection import profile_connection_config
+from tests.support.keytool_stores import STORES
+
+DOCS: Final = Path(__file__).parents[1] / "docs"
+PLATFORMS: Final = sorted((DOCS / "connect").glob("*.md"))
+PAGES: Final = {
+    page.stem: page.read_text()
+    for page in (*(DOCS / f"{name}.md" for name in ("connect", "authentication", "tunnels")), *PLATFORMS)
+}
+FILES: Final = {
+    **dict.fromkeys(("ca.pem", "ca.crt"), STORES / "ca.pem"),
+    **dict.fromkeys(
+        ("client.pem", "client.crt", "client.key", "service.cert", "service.key"),
+        STORES.parent / "client.pem",
+    ),
+    **dict.fromkeys(("truststore.jks", "client.truststore.jks"), STORES / "trust.jks"),
+    **dict.fromkeys(("keystore.p12", "client.keystore.p12", "user.p12"), STORES / "rsa.p12"),
+    "keystore.jks": STORES / "ec.jks",
+}
+"""A real file for each file name in the pages."""
+PROPERTIES: Final = {
+    "authentication": [
+        "SSL ca",
+        "SSL ca key",
+        "SSL ca key",
+        "SSL ca key",
+        "SASL_SSL ca SCRAM-SHA-512 ops secret",
+        "SASL_SSL PLAIN ops secret",
+        "SASL_SSL OAUTHBEARER idp.example.com ktui secret kafka",
+        "SASL_SSL GSSAPI kafka",
+        "SASL_SSL GSSAPI kafka /etc/ops.keytab ops@EXAMPLE.COM",
+        "ZooKeeper with TLS, digest and SASL",
+    ],
+    "aiven": ["SSL ca key", "SSL ca key", "SASL_SSL ca SCRAM-SHA-256 avnadmin secret"],
+    "amazon-msk": ["SASL_SSL OAUTHBEARER IAM", "SASL_SSL SCRAM-SHA-512 ops secret"],
+    "azure-event-hubs": [
+        "SASL_SSL PLAIN $ConnectionString "
+        "Endpoint=sb://my-namespace.servicebus.windows.net/;SharedAccessKeyName=ktui;SharedAccessKey=KEY=",
+        "SASL_SSL OAUTHBEARER login.microsoftonline.com CLIENT_ID CLIENT_SECRET "
+        "https://my-namespace.servicebus.windows.net/.default",
+    ],
+    "confluent-cloud": [
+        "SASL_SSL PLAIN API_KEY API_SECRET",
+        "SASL_SSL OAUTHBEARER idp.example.com CLIENT_ID CLIENT_SECRET kafka "
+        "logicalCluster=lkc-abc123 identityPoolId=pool-abcd",
+    ],
+    "kubernetes": ["SSL ca key", "SASL_SSL ca SCRAM-SHA-512 my-user secret"],
+    "redpanda": ["SASL_SSL SCRAM-SHA-256 ops secret"],
+}
+"""The meaning of each properties block, in page order."""
+PROFILES: Final = {
+    "connect": ["b1:9093 SSL", "b1:9093 PLAINTEXT", "b1:9093 PLAINTEXT"],
+    "tunnels": ["localhost:19093 PLAINTEXT"],
+    "amazon-msk": ["boot-abc123.c1.kafka-serverless.eu-west-1.amazonaws.com:9098 SSL"],
+    "confluent-cloud": [
+        "pkc-abc12.eu-west-1.aws.confluent.cloud:9092 SASL_SSL PLAIN API_KEY from-environment"
+    ],
+    "docker": ["localhost:9092 PLAINTEXT"],
+    "kubernetes": ["localhost:19090 SSL"],
+    "redpanda": ["redpanda-0:9092 PLAINTEXT"],
+}
+"""The first address that each profile would connect to, and its security settings."""
+
+
+def blocks(page: str, language: str) -> list[str]:
+    return re.findall(rf"^```{language}\n(.*?)^```", PAGES[page], re.MULTILINE | re.DOTALL)
+
+
+def summary(security: Security) -> str:
+    """Build the SSL context, and return the protocol, the stores and the credentials as words."""
+    tls, login = security.tls, security.login
+    if tls.trusted:
+        create_ssl_context(tls)
+    words = [security.protocol, tls.trusted and "ca", tls.identity and "key", login and login.mechanism]
+    match login:
+        case PasswordLogin():
+            words += [login.username, login.password.reveal()]
+        case OAuthLogin():
+            words += [
+                login.token_url.split("/")[2],
+                login.client_id,
+                login.client_secret.reveal(),
+                login.scope,
+            ]
+            words += map("=".join, login.extensions)
+        case KerberosLogin():
+            words += [login.service, login.keytab, login.principal]
+        case AwsLogin():
+            words += ["IAM"]
+    return " ".join(str(word) for word in words if word)
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_properties_load(page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(client_properties, "find_spec", lambda _: True)  # The kerberos extra is not locked.
+    file, found = tmp_path / "client.properties", []
+    for block in blocks(page, "properties"):
+        file.write_text(re.sub(r"(?<=location=)\S*/(\S+)", lambda path: str(FILES[path[1]]), block))
+        if "zookeeper." in block:
+            config = read_zk_config(file)
+            assert all((config.tls and config.tls.identity, config.digest, config.sasl))
+            found.append("ZooKeeper with TLS, digest and SASL")
+        else:
+            found.append(summary(read_security(file)))
+    assert found == PROPERTIES.get(page, [])
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_profiles_load(page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KAFKA_PASSWORD", "from-environment")
+    for name in ("client.properties", "prod-eu.properties"):
+        (tmp_path / name).write_text("security.protocol=SSL")
+    file, found = tmp_path / "config.toml", []
+    for block in blocks(page, "toml"):
+        file.write_text(block)
+        (profile,) = read_config(file).profiles.values()
+        security = profile_connection_config(profile).security_for_brokers()
+        found.append(
+            f"{apply_address_overrides(profile.bootstrap_servers[0], security.places)} {summary(security)}"
+        )
+    assert found == PROFILES.get(page, [])
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_command_lines_parse(page: str) -> None:
+    lines = re.findall(r"^    ktui (.*)", PAGES[page], re.MULTILINE)
+    assert lines
+    for line in lines:
+        words, command = shlex.split(line, comments=True), command_line()
+        if not words[0].startswith("-"):
+            command = command.get_command(click.Context(command), words.pop(0))
+        options, rest, _ = command.make_parser(click.Context(command)).parse_args(words)
+        assert rest == [], line
+        for name, parse in (
+            ("via", parse_via),
+            ("bootstrap_server", lambda text: parse_addresses(text, "-b")),
+        ):
+            value = options.get(name, [])
+            for text in [value] if isinstance(value, str) else value:
+                parse(text)
+
+
+def test_the_msk_host_names_include_a_region(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("AWS_REGION", "elsewhere")
+    hosts = re.findall(r"[\w.-]+\.amazonaws\.com", PAGES["amazon-msk"])
+    assert set(map(aws_region, hosts)) == {"eu-west-1"}
+
+
+def test_no_block_is_left_out() -> None:
+    """`tests/integration/test_docker_page.py` runs the one YAML block."""
+    fences = [
+        (page, name)
+        for page, text in PAGES.items()
+        for name in re.findall(r"^```(.*)", text, re.MULTILINE)[::2]
+    ]
+    assert [fence for fence in fences if fence[1] not in ("properties", "toml")] == [("docker", "yaml")]
+
+
+@pytest.mark.parametrize("page", PLATFORMS, ids=lambda page: page.stem)
+def test_each_platform_is_listed_and_says_what_was_tested(page: Path) -> None:
+    assert f"(connect/{page.name})" in PAGES["connect"]
+    assert "\n## What was tested\n" in page.read_text()
