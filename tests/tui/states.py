@@ -7,7 +7,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters import recordings
 from ktui.adapters.cluster.events import ControllerChanged
 from ktui.adapters.cluster.model import (
     NO_ZOOKEEPER,
@@ -33,6 +32,7 @@ from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
+from tests.adapters.recordings.first_release import FIRST_RELEASE
 from tests.adapters.timeline import scripted_cluster
 from tests.tui.builders import (
     NOW,
@@ -50,7 +50,7 @@ from tests.tui.made_up_groups import detail, listed, part
 from tests.tui.made_up_groups import view as groups_of
 from tests.tui.made_up_rates import rates
 
-KRAFT: Final = Path(recordings.__file__).with_name("demo.ktui")
+KRAFT: Final = FIRST_RELEASE
 ZOOKEEPER: Final = Path(__file__).with_name("zookeeper.ktui")
 _TABLE: Final = scripted_cluster.topic("orders").table
 LONG: Final = "team-platform.payments-settlement.events." * 5

@@ -8,7 +8,6 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters import recordings
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.recordings.documents import (
     CatchUpStep,
@@ -24,10 +23,9 @@ from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.replay_feed import ReplayFeed
 from ktui.adapters.recordings.skimming import skimmer
 from tests.adapters.cluster.histories import picture
+from tests.adapters.recordings.first_release import FIRST_RELEASE
 from tests.adapters.recordings.studio import Studio
 from tests.support.patience import PATIENCE_S
-
-DEMO = Path(recordings.__file__).with_name("demo.ktui")
 
 
 def all_of(player: Player) -> dict[str, Any]:
@@ -51,9 +49,9 @@ def assert_jumps_arrive(tape: Recording) -> None:
 def test_in_a_real_incident_as_it_was_recorded_before_and_as_it_is_now(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    assert_jumps_arrive(Recording(DEMO))
+    assert_jumps_arrive(Recording(FIRST_RELEASE))
     studio = Studio(tmp_path / "r")
-    for step in Recording(DEMO).steps(0):
+    for step in Recording(FIRST_RELEASE).steps(0):
         studio.now = step.at
         if isinstance(step, ChapterState | EventsStep):
             events = step.memory.events if isinstance(step, ChapterState) else step.events
@@ -80,7 +78,7 @@ def test_in_a_history_of_all_kinds_of_events(tmp_path: Path) -> None:
 
 
 def test_what_sources_only_repeat_is_not_reduced_again() -> None:
-    tape = Recording(DEMO)
+    tape = Recording(FIRST_RELEASE)
     end = tape.index.chapters[-1].at
     whole, skimmed = ([step for step in tape.steps(0, at) if step.at <= end] for at in (0.0, end))
     assert isinstance(skimmed[-1], CatchUpStep)
@@ -89,7 +87,7 @@ def test_what_sources_only_repeat_is_not_reduced_again() -> None:
 
 
 def test_the_moment_is_shown_first_and_what_happened_before_follows() -> None:
-    tape, pictures = Recording(DEMO), SimpleQueue[ClusterState]()
+    tape, pictures = Recording(FIRST_RELEASE), SimpleQueue[ClusterState]()
     played, feed = Player(tape), ReplayFeed(Player(tape), is_running=False)
     played.play_until(tape.ends_at)
     feed.seek(tape.ends_at)
@@ -103,7 +101,7 @@ def test_the_moment_is_shown_first_and_what_happened_before_follows() -> None:
 
 
 def test_a_quick_jump_into_a_damaged_chapter_shows_how_things_stood_before(tmp_path: Path) -> None:
-    data, chapter = bytearray(DEMO.read_bytes()), Recording(DEMO).index.chapters[1]
+    data, chapter = bytearray(FIRST_RELEASE.read_bytes()), Recording(FIRST_RELEASE).index.chapters[1]
     data[chapter.offset + 100] ^= 0xFF
     (tmp_path / "r").write_bytes(data)
     player = Player(Recording(tmp_path / "r"))

@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters import recordings
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
@@ -37,6 +36,7 @@ from tests.adapters.recordings.derived.recorded_cluster import (
     incident,
     told,
 )
+from tests.adapters.recordings.first_release import FIRST_RELEASE
 
 
 def wrong(player: Player) -> list[str]:
@@ -159,7 +159,7 @@ def test_a_problem_of_a_later_ktui_is_not_taken_for_well() -> None:
 
 
 def test_a_recording_from_before_has_none_of_them() -> None:
-    player = Player(Recording(Path(recordings.__file__).with_name("demo.ktui")))
+    player = Player(Recording(FIRST_RELEASE))
     player.seek(player.tape.ends_at)
     assert player.snapshot.brokers
     assert (player.shown.groups(), player.shown.connectors()) == (EMPTY_GROUPS, CONNECT_NOT_CONFIGURED)

@@ -1,0 +1,27 @@
+"""Recordings of the first release still open, and show what they showed then."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from tests.adapters.recordings.described import described
+from tests.adapters.recordings.first_release import FIRST_RELEASE
+
+
+def test_every_event_is_understood() -> None:
+    player = Player(Recording(FIRST_RELEASE))
+    player.play_until(player.tape.ends_at)
+    assert (player.tape.damage, player.unknown, player.tape.name) == (None, 0, "demo")
+
+
+def test_it_plays_to_the_states_that_the_first_release_showed() -> None:
+    """The expected states were written by that release, because a recording stores its class and field names."""
+    player = Player(Recording(FIRST_RELEASE))
+    shown = json.loads(Path(__file__).with_name("first_release_states.json").read_text(encoding="utf-8"))
+    for moment, state in shown.items():
+        player.seek(float(moment))
+        assert json.loads(json.dumps(described(player, partitions))) == state, moment
