@@ -17,6 +17,7 @@ from ktui.adapters.timeline.kinds import (
     UNCLEAN,
     EventKind,
 )
+from ktui.adapters.timeline.milestones import Milestone
 from ktui.tui.text import connector_events
 from ktui.tui.text.formats import age, counted, ids
 from ktui.tui.text.sanitise import safe
@@ -219,6 +220,8 @@ def event_group_title(story: EventGroup) -> str:
     if head is None:
         if story.size == 1 and not story.dropped:
             return _format_entry(story.entry(0))
+        if isinstance(story, Milestone):
+            return "leader election"
         return ", ".join(_count_phrases(story.counts)) or "changes"
     if head.kind in _BROKER_VERBS:
         return f"broker {head.broker} {_broker_verb(story, head)}"
@@ -290,6 +293,8 @@ def describe_consequences(story: EventGroup) -> str:
     if story.head is None:
         if story.size == 1 and not story.dropped:
             return ""
+        if isinstance(story, Milestone):
+            return f"{counted(story.counts[EventKind.LEADER_MOVED], 'leader')} moved to broker {story.broker}"
         return f"({names})" if (names := _list_topics(story)) else ""
     if story.head.kind is EventKind.CONNECTOR_FAILED:
         return connector_events.connector_failure_detail(story, story.head)

@@ -6,12 +6,14 @@ from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Final
 
 from ktui.adapters.timeline.changes import ChangeBlock
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
 from ktui.adapters.timeline.kinds import UNCLEAN
+from ktui.adapters.timeline.milestones import with_milestones
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.cells.values import time_cell
@@ -65,6 +67,11 @@ class FilteredEventGroups:
     stories: Sequence[EventGroup] = ()
     opened: Mapping[int, Sequence[int] | None] = field(default_factory=dict)
 
+    @cached_property
+    def positions(self) -> Mapping[int, int]:
+        """Return the index of each group in `stories`, by ID."""
+        return {group.id: index for index, group in enumerate(self.stories)}
+
     def entry_count(self, story: EventGroup) -> int:
         """Return the number of event rows below a group, which is 0 if the group is collapsed."""
         if story.id not in self.opened:
@@ -86,16 +93,12 @@ class EventRows:
         """The index of each expanded group in the list of groups, parallel to `_starts`."""
         extra = 0
         count = len(chosen.stories)
-        positions = sorted((self._group_index(key) for key in chosen.opened), reverse=True)
+        positions = sorted((chosen.positions[key] for key in chosen.opened), reverse=True)
         for position in positions:
             self._positions.append(position)
             self._starts.append(count - 1 - position + extra)
             extra += chosen.entry_count(chosen.stories[position])
         self.count = count + extra
-
-    def _group_index(self, group_id: int) -> int:
-        """Return the index of an event group in the list of groups, using binary search by ID."""
-        return bisect_left(self.chosen.stories, group_id, key=lambda group: group.id)
 
     def event_at(self, index: int) -> tuple[EventGroup, int | None]:
         """Return a row's event group and the event's index in it. The index is None for the group's own row."""
@@ -124,12 +127,10 @@ class EventRows:
     def index_of(self, key: Hashable) -> int | None:
         """Return the row index for a group ID or a (group ID, event index) key, or None if it is not listed."""
         group_id, entry_index = key if isinstance(key, tuple) else (key, None)
-        if not isinstance(group_id, int):
+        position = self.chosen.positions.get(group_id) if isinstance(group_id, int) else None
+        if position is None:
             return None
-        position = self._group_index(group_id)
         groups = self.chosen.stories
-        if position >= len(groups) or groups[position].id != group_id:
-            return None
         row = len(groups) - 1 - position
         for other in self._positions:
             if other > position:
@@ -209,7 +210,7 @@ class EventGroupFilter:
         """
         if times != self._times:
             self._times, self._cached_matches = times, {}
-        groups: Sequence[EventGroup] = view.stories
+        groups: Sequence[EventGroup] = with_milestones(view)
         if not self._filter.is_empty or self._broker is not None:
             cached = self._cached_matches
             self._cached_matches = {}

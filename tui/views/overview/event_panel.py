@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.events import describe_consequences, describe_outcome, event_group_title, event_group_tone
 from ktui.tui.text.formats import rate
@@ -47,7 +48,7 @@ def _recent_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
 
     Each of the three categories contributes at most `limit` events.
     """
-    for group in facts.timeline.stories[-limit:] if limit else ():
+    for group in with_milestones(facts.timeline)[-limit:] if limit else ():
         effects = ", ".join(
             part for part in (describe_consequences(group), describe_outcome(group, facts.now)) if part
         )

@@ -54,9 +54,10 @@ def texts(model: EventRows) -> list[str]:
 
 def test_the_newest_story_comes_first_in_one_line() -> None:
     model = rows(eventful(4).reducer.timeline.view)
-    assert texts(model)[1:] == [
+    assert texts(model)[2:] == [
         "new-2|topic created  3 partitions, RF 3",
         "new-1|topic created  3 partitions, RF 3",
+        "broker 2|joined",
         "broker 2 left|2 leaders moved, 6 ISR shrinks",
     ]
 
@@ -64,12 +65,13 @@ def test_the_newest_story_comes_first_in_one_line() -> None:
 def test_an_open_story_is_followed_by_its_entries_the_cause_first() -> None:
     view = eventful(1).reducer.timeline.view
     model = rows(view, opened={view.stories[0].id})
-    assert texts(model)[:3] == [
+    assert texts(model)[:4] == [
+        "broker 2|joined",
         "broker 2 left|2 leaders moved, 6 ISR shrinks|ongoing 1h",
         "broker 2|left",
         "a-1|leader 2 → 1  epoch 1",
     ]
-    assert model.count == 1 + view.stories[0].size
+    assert model.count == 2 + view.stories[0].size
 
 
 def test_a_source_that_is_stale_says_why_in_the_wide_cell() -> None:
@@ -107,14 +109,14 @@ def test_a_filter_keeps_the_stories_and_entries_that_name_a_topic() -> None:
         "b-2",
     ]
     assert texts(rows(view, "nothing")) == []
-    assert [line.split("|")[0] for line in texts(rows(view, "!new"))] == ["broker 2 left"]
-    assert len(texts(rows(view, "broker 2", {storm}))) == 1 + view.stories[0].size
+    assert [line.split("|")[0] for line in texts(rows(view, "!new"))] == ["broker 2", "broker 2 left"]
+    assert len(texts(rows(view, "broker 2", {storm}))) == 2 + view.stories[0].size
 
 
 def test_the_stories_of_one_broker() -> None:
     view = eventful(3).reducer.timeline.view
     chosen = _result(EventGroupFilter(NameFilter(), broker=2).select(view, set()))
-    assert [story.id for story in chosen.stories] == [view.stories[0].id]
+    assert [story.head for story in chosen.stories] == [view.stories[0].head, view.stories[0].back]
     assert _result(EventGroupFilter(NameFilter(), broker=3).select(view, set())).stories == []
 
 
