@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import html
 import re
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
@@ -13,6 +14,7 @@ if TYPE_CHECKING:
     from ktui.adapters.client.requests.config_values import ConfigValue
 
 _TAG: Final = re.compile(r"<[^>]{1,200}>")
+_BLOCK_TAG: Final = re.compile(r"</?(?:p|br|li|ul|ol)\b[^>]{0,200}>")
 _SENTENCE_END: Final = re.compile(r"[.!?](?= [A-Z`'\"]|$)")
 _MAX_LENGTH: Final = 300
 _MAX_NAMES: Final = 6
@@ -32,13 +34,18 @@ def config_help_text(key: str, known: KnownConfigs, *, tells_value: bool = True)
             return f"No config name starts with {safe(key)}." if key and known else ""
         more = ", …" if len(matches) > _MAX_NAMES else ""
         return f"{', '.join(map(safe, matches[:_MAX_NAMES]))}{more}"
-    documentation = truncate_to_sentences(safe(" ".join(_TAG.sub("", value.documentation or "").split())))
+    documentation = truncate_to_sentences(plain_documentation(value))
     if not tells_value:
         return f"{safe(key)}{_type_phrase(value, ' is')}. {documentation}".strip()
     current = "***" if value.is_sensitive else safe(humanize_config_value(key, value.value or "(none)"))
     return (
         f"{safe(key)} is {current} ({value.source.value}){_type_phrase(value, ',')}. {documentation}".strip()
     )
+
+
+def plain_documentation(value: ConfigValue) -> str:
+    """Return the broker's documentation of a config as one paragraph without HTML tags, or "" if there is none."""
+    return safe(html.unescape(" ".join(_TAG.sub("", _BLOCK_TAG.sub(" ", value.documentation or "")).split())))
 
 
 def _type_phrase(value: ConfigValue, prefix: str) -> str:

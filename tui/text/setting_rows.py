@@ -21,6 +21,7 @@ COLUMNS: Final = (
 TOPIC: Final = "topic"
 HIDDEN: Final = "***"
 EMPTY: Final = "(empty)"
+NOT_SET: Final = "(not set)"
 NO_LIMIT: Final = str(2**63 - 1)
 _UNLIMITED_AT_MINUS_ONE: Final = frozenset({"retention.ms", "retention.bytes"})
 
@@ -78,9 +79,9 @@ def format_config_units(name: str, value: str) -> str:
 
 
 def value_text(value: ConfigValue) -> str:
-    """Return a config's raw value for display, or a placeholder if it is sensitive, unknown or empty."""
+    """Return a config's raw value for display, or a placeholder if it is sensitive, unset, unknown or empty."""
     if value.is_sensitive:
         return HIDDEN
     if value.value is None:
-        return UNKNOWN
+        return UNKNOWN if value.source == "unknown" else NOT_SET
     return safe(value.value) or EMPTY

@@ -24,7 +24,9 @@ async def describe_broker_configs(
     If `broker_id` is None, return only the dynamic cluster-wide defaults, which any broker can serve.
     """
     return config_values(
-        await describe_broker_config_entries(link, broker_id, keys, documented=include_documentation)
+        await describe_broker_config_entries(
+            link, broker_id, keys, synonyms=include_documentation, documented=include_documentation
+        )
     )
 
 

@@ -63,6 +63,15 @@ _TYPES: Final[Mapping[int, ConfigType]] = dict(enumerate(ConfigType, 1))
 
 
 @frozen
+class ConfigSynonym:
+    """A value from which a config can be inherited, possibly under another name."""
+
+    name: str
+    value: str | None
+    source: ConfigSource
+
+
+@frozen
 class ConfigValue:
     """The effective value of one config, with its source and attributes."""
 
@@ -75,6 +84,8 @@ class ConfigValue:
     type: ConfigType | None = None
     """The data type, or None before Kafka 2.6, which does not report it."""
     documentation: str | None = None
+    synonyms: tuple[ConfigSynonym, ...] = ()
+    """The values that are set, in order of precedence. They are requested together with the documentation."""
 
 
 def decode_config_source(code: int) -> ConfigSource:
@@ -93,6 +104,10 @@ def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
             entry.read_only,
             _TYPES.get(getattr(entry, "config_type", 0)),
             getattr(entry, "documentation", None),
+            tuple(
+                ConfigSynonym(synonym.name, synonym.value, decode_config_source(synonym.source))
+                for synonym in getattr(entry, "synonyms", ())
+            ),
         )
         for entry in told
     }

@@ -51,7 +51,7 @@ async def _describe_batch(
             {"resource_type": ConfigResourceType.TOPIC, "resource_name": name, "configuration_keys": wanted}
             for name in names
         ],
-        "include_synonyms": False,
+        "include_synonyms": include_documentation,
         "include_documentation": include_documentation,
     }
     response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
+from textual import on
 from textual.widget import Widget
 
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
@@ -13,6 +14,7 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.config_details import ConfigDetails
 from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted
@@ -22,6 +24,7 @@ from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
@@ -42,7 +45,7 @@ class BrokerSettingsView(TableView):
             ("SOURCE", "a dynamic override, server.properties or the default"),
             ("UPDATE", "whether a change is dynamic or requires a restart"),
         ),
-        (("edit-config", "edit a dynamic config"),),
+        (("open", "show a config's description and sources"), ("edit-config", "edit a dynamic config")),
     )
     COLUMNS = broker_settings.COLUMNS
 
@@ -115,7 +118,15 @@ class BrokerSettingsView(TableView):
         return self.name_filter.no_match_message
 
     def offered_commands(self) -> frozenset[str]:
-        return super().offered_commands() | {"edit-config"}
+        row_commands = set() if self.table.cursor_key is None else {"open"}
+        return super().offered_commands() | {"edit-config"} | row_commands
+
+    @on(BigTable.Selected)
+    def _open(self, event: BigTable.Selected) -> None:
+        """Show the details of the selected config."""
+        event.stop()
+        if (value := (self._configs or {}).get(str(event.key))) is not None:
+            self.app.push_screen(ConfigDetails(self.state, ConfigOwner.broker(self._broker), value))
 
     def current_selection(self) -> Selection:
         """Return the broker and the config under the cursor as the selection."""

@@ -42,6 +42,22 @@ class ConfigurationTab(TopicTab):
             return safe(str(error))
         return "Loading…" if self.context.details.details is None else "The configuration could not be read."
 
+    def offers(self) -> frozenset[str]:
+        """Return the name of the command that shows a config's details, if a config is selected."""
+        return frozenset() if self.table.cursor_key is None else frozenset({"open"})
+
+    def open_row(self) -> None:
+        """Show the details of the config under the cursor."""
+        from ktui.adapters.changes.topics.configs import ConfigOwner
+        from ktui.tui.dialogs.config_details import ConfigDetails
+
+        details = self.context.details.details
+        for value in (details and details.configs) or ():
+            if value.name == self.table.cursor_key:
+                self.context.view.app.push_screen(
+                    ConfigDetails(self.state, ConfigOwner.topic(self.topic_name), value)
+                )
+
     def chosen(self) -> Selection:
         """Return the topic and the config under the cursor."""
         key = self.table.cursor_key

@@ -1,0 +1,55 @@
+"""`enter` on a config shows its documentation and where its value comes from."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
+from ktui.tui.dialogs.config_details import config_detail_lines
+from ktui.tui.text.setting_rows import value_text
+from ktui.widgets.text.cells import plain
+from tests.tui.harness import console
+from tests.tui.views.administration import SNAPSHOT, Stage
+
+UNSET = ConfigValue("log.retention.ms", None, ConfigSource.DEFAULT, False, False)
+
+
+def details(value: ConfigValue) -> list[str]:
+    return [" ".join(plain(line).split()) for line in config_detail_lines(value)]
+
+
+def test_unset_differs_from_unknown() -> None:
+    assert value_text(UNSET) == "(not set)"
+    assert value_text(replace(UNSET, source=ConfigSource.UNKNOWN)) == "?"
+
+
+def test_the_source_in_effect_comes_first() -> None:
+    synonyms = (
+        ConfigSynonym("log.retention.hours", "48", ConfigSource.STATIC),
+        ConfigSynonym("log.retention.hours", "168", ConfigSource.DEFAULT),
+    )
+    lines = details(replace(UNSET, synonyms=synonyms, documentation="Keep <code>a &lt; b</code>.<p>Or not."))
+    assert lines[-4:] == [
+        "server.properties log.retention.hours = 48 in effect",
+        "default log.retention.hours = 168",
+        "",
+        "Keep a < b. Or not.",
+    ]
+
+
+def test_a_secret_stays_hidden_in_its_sources() -> None:
+    synonyms = (ConfigSynonym("ssl.key.password", "hunter2", ConfigSource.STATIC),)
+    assert "hunter2" not in str(details(replace(UNSET, is_sensitive=True, synonyms=synonyms)))
+
+
+async def test_enter_opens_the_details_of_a_broker_config(tmp_path: Path) -> None:
+    stage = Stage(tmp_path)
+    stage.little.brokers["1"] = {"log.retention.ms": "7"}
+    async with console(SNAPSHOT, cluster=stage.cluster) as ui:
+        await ui.press("2", "d")
+        await ui.until(lambda: "this broker" in ui.text)
+        await ui.press("enter")
+        await ui.until(lambda: "What log.retention.ms does." in ui.text)
+        await ui.press("escape")
+        assert "Broker 1 configs" in ui.text
