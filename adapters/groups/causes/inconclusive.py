@@ -40,11 +40,18 @@ _CHURN_WINDOW_S: Final = 8.0
 def with_known_stalls(facts: GroupFacts, watched: GroupDetail | None) -> GroupFacts:
     """Return the facts with partitions marked as fully observed if `watched` shows them stalled at the same offset."""
     seen = () if watched is None else watched.parts or ()
-    stuck = {((part.topic, part.index), part.committed) for part in seen if part.status is LagStatus.STALLED}
-    parts = (
-        replace(part, watched_s=inf) if (part.key, part.committed) in stuck else part for part in facts.parts
+    stuck, blocked = (
+        {((part.topic, part.index), part.committed) for part in seen if part.status is status}
+        for status in (LagStatus.STALLED, LagStatus.OPEN_TRANSACTION)
     )
-    return replace(facts, parts=tuple(parts)) if stuck else facts
+
+    def observed(part: PartitionFacts) -> PartitionFacts:
+        position = (part.key, part.committed)
+        if position in blocked:
+            return replace(part, held_s=inf)
+        return replace(part, watched_s=inf) if position in stuck else part
+
+    return replace(facts, parts=tuple(map(observed, facts.parts))) if stuck or blocked else facts
 
 
 def is_inconclusive(facts: GroupFacts) -> bool:

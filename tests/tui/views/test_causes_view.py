@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.groups.causes.facts import BrokerIssue, GroupFacts, HotKey
+from ktui.adapters.groups.causes.facts import BrokerIssue, GroupFacts, HotKey, OpenTransaction
 from ktui.adapters.groups.model import LagStatus
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.resources.groups import SelectedGroup
@@ -203,3 +203,17 @@ async def test_it_says_why_the_record_is_not_at_the_committed_offset(
                 in " ".join(ui.text.split())
             )
         )
+
+
+async def test_a_known_open_transaction_is_shown_at_once_and_opens_the_producers(
+    told: list[GroupFacts | AdapterError],
+) -> None:
+    told[:] = [group(part(1, end=90, committed=50, transaction=OpenTransaction(7, 50, NOW - 90), held_s=0.0))]
+    blocked = detail("billing", lagging(1, 50, 90, status=LagStatus.OPEN_TRANSACTION))
+    async with console(small(), cluster=CLUSTER) as ui:
+        ui.feed.give(groups=view(listed("billing"), details={"billing": blocked}))
+        await ui.press("6")
+        await ui.press("W")
+        await ui.until(lambda: "holds back 40 offsets" in " ".join(ui.text.split()))
+        await ui.press("enter")
+        assert ui.app.page_stack.here == Location("topic", "orders", "producers")

@@ -56,12 +56,15 @@ def finding_detail_lines(finding: Finding, now: float, width: int) -> Iterator[L
 def finding_location(finding: Finding, group: str) -> Location:
     """Return the location that a finding opens: its record if it has one, or else its topic or group.
 
-    A broker problem opens the cluster events.
+    A broker problem opens the cluster events. An open transaction opens the topic's producers, because its records
+    cannot be read yet.
     """
     if finding.cause is LagCause.BROKER_TROUBLE:
         return Location(ScreenName.EVENTS)
     if finding.topic is None:
         return Location(ScreenName.GROUP, group)
+    if finding.cause is LagCause.OPEN_TRANSACTION:
+        return Location(ScreenName.TOPIC, finding.topic, "producers")
     if finding.partition is None:
         return Location(ScreenName.TOPIC, finding.topic)
     has_record = finding.offset is not None and finding.cause is not LagCause.BEYOND_END

@@ -21,6 +21,7 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
+from ktui.tui.problems.descriptions import problem_title
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
@@ -70,7 +71,7 @@ class CausesView(DetailedTableView):
             ("observing", "there is not enough data for a diagnosis yet"),
         ),
         (
-            ("open", "open the related record, topic or events"),
+            ("open", "open the related record, topic, producers or events"),
             ("history", "show the group's history"),
             ("reset-offsets", "reset the group's offsets"),
         ),
@@ -222,14 +223,17 @@ class CausesView(DetailedTableView):
         return (*super().faults(), *self._reader.faults("causes", f"group {self._group}"), *missing)
 
     def empty_text(self, model: RowModel) -> str:
-        if self._diagnosis is None:
-            error = self._reader.error
-            return (
-                "Inspecting the group…" if error is None else f"Cannot inspect the group: {safe(str(error))}."
-            )
-        return (pending_diagnosis_message if self._diagnosis.is_unsettled else no_cause_message)(
-            self._diagnosis.facts
+        diagnosis, error = self._diagnosis, self._reader.error
+        if diagnosis is None and error is not None:
+            return f"Cannot inspect the group: {safe(str(error))}."
+        if diagnosis is not None and not diagnosis.is_unsettled:
+            return no_cause_message(diagnosis.facts)
+        problems = self.state.problems.problems
+        known = ", ".join(
+            problem_title(problem) for problem in problems if problem.about.group == self._group
         )
+        pending = "Inspecting the group…" if diagnosis is None else pending_diagnosis_message(diagnosis.facts)
+        return f"Known so far: {known}. {pending}" if known else pending
 
     def offered_commands(self) -> frozenset[str]:
         row_commands = {"open"} if self.table.cursor_key is not None else set()
