@@ -29,7 +29,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.dead_letters.rows import format_origin
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.tail.json_colours import highlight_json
+from ktui.tui.views.tail.json_colours import highlight_json, unescape_unicode
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut, cut_line, fit_line, wrap_line
 
@@ -180,9 +180,13 @@ def _record_lines(
     if not is_json(text):
         value = list(wrap_line((TextRun(safe(" ".join(text.split()))),), width))
     elif len(parts := indent_json(text)) + len(metadata) <= height:
-        value = [piece for part in parts for piece in wrap_line(highlight_json(part), width)]
+        value = [
+            piece for part in parts for piece in wrap_line(highlight_json(unescape_unicode(part)), width)
+        ]
     else:
-        value = list(wrap_line(highlight_json(" ".join(part.strip() for part in parts)), width))
+        value = list(
+            wrap_line(highlight_json(unescape_unicode(" ".join(part.strip() for part in parts))), width)
+        )
     return [*metadata[: max(1, height - len(value), height // 3)], *value][: max(0, height)]
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from typing import Final
 
@@ -11,7 +12,19 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 _TOKEN: Final = re.compile(
     r'(?P<name>"(?:[^"\\]|\\.)*")(?=: )|(?P<text>"(?:[^"\\]|\\.)*")|(?P<other>[^\s{}\[\],:"]+)'
 )
+_ESCAPE: Final = re.compile(r"(?P<unicode>(?:\\u[0-9a-fA-F]{4})+)|\\.")
 _TONES: Final = {"name": Tone.ACCENT, "text": Tone.GOOD, "other": Tone.NUMBER}
+
+
+def unescape_unicode(text: str) -> str:
+    r"""Replace escapes such as `\u00eb` in JSON text with their characters, if they are printable and not ASCII."""
+
+    def readable(escape: re.Match[str]) -> str:
+        characters: str = json.loads(f'"{escape[0]}"') if escape["unicode"] else ""
+        is_readable = characters.isprintable() and min(characters, default="") > "\x7f"
+        return characters if is_readable else escape[0]
+
+    return _ESCAPE.sub(readable, text) if "\\u" in text else text
 
 
 def highlight_json(text: str) -> Line:

@@ -18,7 +18,7 @@ from ktui.frozen import frozen
 from ktui.tui.text.formats import age, counted, size_with_unit
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.tail.json_colours import highlight_json
+from ktui.tui.views.tail.json_colours import highlight_json, unescape_unicode
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, head, text_width, wrap_line
 
@@ -120,7 +120,7 @@ def lines_below(record: Record, look: RecordDisplayOptions, now: float, height: 
     parts = indent_json(text) if is_json(text) else [" ".join(text.split())]
     if len(parts) >= height:
         parts = [" ".join(part.strip() for part in parts)]
-    values = [highlight_json(part) for part in parts] if is_json(text) else [(TextRun(safe(parts[0])),)]
+    values = [_json_line(part) for part in parts] if is_json(text) else [(TextRun(safe(parts[0])),)]
     metadata = (
         TextRun("partition ", Tone.MUTED),
         TextRun(str(record.partition)),
@@ -129,6 +129,11 @@ def lines_below(record: Record, look: RecordDisplayOptions, now: float, height: 
     )
     shown = (piece for value in values for piece in wrap_line(value, look.width))
     return (*shown, (*metadata, *_timestamp_and_age(record, look, now)))
+
+
+def _json_line(text: str) -> Line:
+    """Format one line of pretty-printed JSON."""
+    return highlight_json(unescape_unicode(text))
 
 
 def _label(text: str) -> TextRun:
@@ -187,9 +192,7 @@ def _value_lines(record: Record, value: DecodedText, options: RecordDisplayOptio
         is_pretty_json = (
             omitted == 0 and options.mode is ValueMode.PRETTY and (value.is_json or is_json(text))
         )
-        yield from (
-            map(highlight_json, indent_json(text)) if is_pretty_json else _plain_text_lines(text, value)
-        )
+        yield from (map(_json_line, indent_json(text)) if is_pretty_json else _plain_text_lines(text, value))
     yield from _alternative_decodings(record.value, value)
     if omitted > 0:
         more = (
@@ -364,12 +367,10 @@ def _hard_wrap_runs(line: Line, width: int) -> Sequence[Line]:
 
 
 def value_to_copy(record: Record, look: RecordDisplayOptions) -> str:
-    """Return the record's whole value as text in the current display mode."""
+    """Return the record's whole value as it was produced, without added indentation, or as hex in hex mode."""
     value = look.decode_value(record)
     if look.mode is ValueMode.HEX and value.shows_bytes:
         return (record.value or b"").hex(" ")
-    if look.mode is ValueMode.PRETTY and (value.is_json or is_json(value.text)):
-        return "\n".join(indent_json(value.text))
     return value.text
 
 

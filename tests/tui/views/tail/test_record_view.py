@@ -150,7 +150,7 @@ async def test_copy_and_export(tails: Tails, tmp_path: Path, monkeypatch: pytest
         one = record(17, value=b'{"id":1}', headers=(("a", None), ("b", b"\xff")))
         await give(ui, tails.last, [record(16, None, None), one])
         await ui.press("y")
-        assert ui.app.clipboard == '{\n  "id": 1\n}'
+        assert ui.app.clipboard == '{"id":1}'
         await ui.press("ctrl+e")
         await ui.until(lambda: "Written to" in ui.text)
         lines = [json.loads(line) for line in written_in(tmp_path).splitlines()]
@@ -223,3 +223,14 @@ async def test_the_binary_numbers_of_a_spring_dead_letter_are_shown_as_numbers(t
         assert [line.split(None, 1)[1].strip() for line in ui.lines if "original-" in line] == [
             "2 (int32)", "16706 (int64)", f"{AT_MS} (int64)", "1234",
         ]  # fmt: skip
+
+
+async def test_unicode_escapes_are_readable_but_copied_as_they_were_produced(tails: Tails) -> None:
+    value = r'{"name":"Zo\u00eb \ud83d\ude00","path":"\\u00eb","odd":"\u001b\u202e \ud800"}'
+    async with tail_of(tails, "tail orders c42") as ui:
+        await open_record(ui, tails.last, record(17, value=value.encode()))
+        assert '"Zoë 😀"' in ui.text
+        assert r'"\\u00eb"' in ui.text
+        assert r'"\u001b\u202e \ud800"' in ui.text
+        await ui.press("y")
+        assert ui.app.clipboard == value
