@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import field
+
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.screen_names import ScreenName
@@ -20,6 +22,8 @@ class Location:
     start: str = ""
     """The start position of a tail, in `:from` syntax. If set, the tail shows its first record instead of the newest.
     """
+    partition: int | None = field(default=None, compare=False)
+    """The partition to select when a topic opens."""
 
 
 @method_aliases(has_way_back="can_go_back")

@@ -21,6 +21,8 @@ GONE = "✕"
 """The suffix for an out-of-sync replica whose broker is not up."""
 LAGS = "!"
 """The suffix for an out-of-sync replica whose broker is up."""
+NOT_PREFERRED = "*"
+"""The suffix for a leader that is not the preferred replica."""
 
 
 class ChangedPart(StrEnum):
@@ -91,7 +93,18 @@ def leader_cell(partition: Partition, changed: frozenset[ChangedPart] = frozense
         return TextRun(UNKNOWN, Tone.MUTED)
     if partition.leader == NO_LEADER:
         return TextRun("none", Tone.BAD, value=NO_LEADER)
-    return TextRun(str(partition.leader), Tone.CHANGED if ChangedPart.LEADER in changed else Tone.NORMAL)
+    tone = Tone.CHANGED if ChangedPart.LEADER in changed else Tone.NORMAL
+    return TextRun(str(partition.leader), tone, value=partition.leader)
+
+
+def leader_column_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> Cell:
+    """Format a leader for a right-aligned column, with a mark if it is not preferred and a gap before the replicas."""
+    is_displaced = (
+        partition.is_loaded
+        and partition.replicas
+        and partition.leader not in (NO_LEADER, partition.replicas[0])
+    )
+    return leader_cell(partition, changed), TextRun(f"{NOT_PREFERRED} " if is_displaced else "  ", Tone.WARN)
 
 
 def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:

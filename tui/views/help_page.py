@@ -19,6 +19,7 @@ class HelpPage:
     """The suggested commands, as pairs of a command name and its purpose on this screen."""
 
 
+LEADER: Final = ("LEADER", "the leading broker: 2* is not the preferred leader")
 REPLICAS: Final = (
     ("REPLICAS", "assigned brokers: 2✕ is down, 3! is up but out of sync"),
     ("ISR", "in-sync replicas / assigned replicas"),

@@ -10,6 +10,7 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.milestones import Milestone
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.recordings import is_recorded
 from ktui.tui.console.state import ConsoleState
@@ -175,7 +176,7 @@ def _event_location(entry: TimelineEntry) -> Location | None:
     if entry.connector is not None:
         return Location(ScreenName.CONNECTOR, entry.connector)
     if entry.topic is not None:
-        return Location(ScreenName.TOPIC, entry.topic)
+        return Location(ScreenName.TOPIC, entry.topic, partition=entry.partition)
     return None if entry.broker is None else Location(ScreenName.BROKER, entry.broker)
 
 
@@ -201,5 +202,7 @@ def export_summary_lines(chosen: FilteredEventGroups, times: TimeFormatter) -> I
 def export_json_lines(chosen: FilteredEventGroups) -> Iterator[str]:
     """Yield one JSON line for each event, as `ktui events --json` prints it. Each group's cause comes first."""
     for group in chosen.stories:
+        if isinstance(group, Milestone) and group.origin_id in chosen.positions:
+            continue  # Its events are also part of that group.
         for index in range(group.size):
             yield entry_line(group.entry(index))

@@ -189,7 +189,7 @@ class GroupView(TabbedView):
         """Navigate to the topic of the selected partition."""
         event.stop()
         if isinstance(event.key, tuple):
-            self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0])))
+            self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0], partition=event.key[1])))
 
     def current_topic(self) -> str | None:
         """Return the topic of the selected partition, or None if no partition is selected."""

@@ -55,6 +55,12 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
     return Panel(title, _duration_note(facts, worst), rows, RowLink(problem_location(worst), "all"), tone)
 
 
+def essential_row_count(facts: OverviewFacts, width: int) -> int:
+    """Return the number of the panel's rows up to and including the next step, which must never be cut off."""
+    worst = facts.problems.worst
+    return 0 if worst is None else len(list(_impact_rows(facts, worst, width))) + 1
+
+
 def _is_broker_down(problem: Problem) -> bool:
     """Return whether the problem is a missing or fenced broker."""
     return problem.kind in (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)

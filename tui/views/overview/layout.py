@@ -10,12 +10,13 @@ from typing import Final
 
 from textual.geometry import Region, Size
 
+from ktui.adapters.timeline.milestones import with_milestones
 from ktui.frozen import frozen
 from ktui.tui.views.overview.broker_panel import broker_panel, preferred_broker_rows
 from ktui.tui.views.overview.event_panel import event_panel
 from ktui.tui.views.overview.facts import OverviewFacts
 from ktui.tui.views.overview.group_panel import group_panel
-from ktui.tui.views.overview.health_panel import health_panel
+from ktui.tui.views.overview.health_panel import essential_row_count, health_panel
 from ktui.tui.views.overview.traffic import busiest_topics_panel, chart_panel, largest_topics_panel
 from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width
 
@@ -74,7 +75,9 @@ def _build_health_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 def _health_band(facts: OverviewFacts, width: int) -> PanelBand:
     """Return the full-width band that holds the health panel."""
     rows = len(health_panel(facts, width).rows)
-    return PanelBand([(1.0, _build_health_panel)], min(rows, 3), rows, 0)
+    return PanelBand(
+        [(1.0, _build_health_panel)], min(rows, max(3, essential_row_count(facts, width))), rows, 0
+    )
 
 
 def _wide_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
@@ -110,7 +113,7 @@ def _narrow_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
 
 def _preferred_event_rows(facts: OverviewFacts) -> int:
     """Return the preferred number of rows for the events panel."""
-    return max(2, min(PREFERRED_EVENT_ROWS, len(facts.timeline.stories)))
+    return max(2, min(PREFERRED_EVENT_ROWS, len(with_milestones(facts.timeline))))
 
 
 def _allocate_heights(

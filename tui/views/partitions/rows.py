@@ -17,7 +17,7 @@ from ktui.tui.cells.partition_cells import (
     epoch_cell,
     health_cell,
     isr_cell,
-    leader_cell,
+    leader_column_cell,
     min_isr_cell,
     replicas_cell,
 )
@@ -112,7 +112,7 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext)
     size_bytes = look.sizes.of_replica(broker_id, topic.name, partition.index)
     cells = (
         TextRun(str(partition.index)),
-        leader_cell(partition, changed),
+        leader_column_cell(partition, changed),
         replicas_cell(partition, look.states),
         isr_cell(partition, changed),
         min_isr_cell(topic),

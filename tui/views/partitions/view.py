@@ -27,7 +27,7 @@ from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.brokers import rows as brokers
-from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
+from ktui.tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.partitions.change_marks import ChangeMarks
@@ -190,7 +190,7 @@ class PartitionTableView(TableView):
         """Open the topic of the selected partition."""
         event.stop()
         if isinstance(event.key, tuple):
-            self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0])))
+            self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0], partition=event.key[1])))
 
     def current_topic(self) -> str | None:
         """Return the topic of the partition under the cursor, or None if there is no row."""
@@ -216,6 +216,7 @@ class PartitionsView(PartitionTableView):
     ABOUT = HelpPage(
         "The leader, replicas and ISR of every partition.",
         (
+            LEADER,
             *REPLICAS,
             ("EPOCH", "leader epoch: increases with each leader election"),
             ("SIZE", "size of the leader's replica"),
@@ -272,7 +273,7 @@ class BrokerPartitionsView(PartitionTableView):
 
     ABOUT = HelpPage(
         "The replicas on one broker and the disk space they use.",
-        (*REPLICAS, ("SIZE", "size of the replica on this broker"), *HEALTH),
+        (LEADER, *REPLICAS, ("SIZE", "size of the replica on this broker"), *HEALTH),
         (
             ("leaders-only", "show only the partitions that this broker leads"),
             ("out-of-sync", "show only this broker's out-of-sync replicas"),

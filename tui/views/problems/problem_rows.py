@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
+from dataclasses import replace
 from math import isinf
 from typing import Final
 
@@ -15,11 +16,11 @@ from ktui.tui.problems.lines import HintLookup, next_step_runs, short_effect
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
-from ktui.widgets.tables.columns import lay_out
+from ktui.widgets.tables.columns import GAP, lay_out
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.tables.table_lines import GUTTER
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
-from ktui.widgets.text.fitting import cell_width
+from ktui.widgets.text.fitting import cell_width, text_width
 
 BARS_MIN_WIDTH: Final = 140
 """The table width from which each row has a duration bar on a shared time axis."""
@@ -28,6 +29,7 @@ _DAY_S: Final = 86_400.0
 SPANS_S: Final = (300.0, 900.0, 3_600.0, 6 * 3_600.0, _DAY_S, 7 * _DAY_S)
 _MIN_TITLE_WIDTH: Final = 27
 _SCROLLBAR_WIDTH: Final = 1
+_MAX_MEASURED_PROBLEMS: Final = 100
 _SINCE: Final = ColumnSpec("since", "SINCE", 8)
 _IMPACT: Final = ColumnSpec("does", "IMPACT", 26, min_width=16, grow=True, max_width=70, rank=1)
 """The impact column, which is dropped first when space is short.
@@ -61,6 +63,29 @@ def columns(room: int, axis: str = "") -> tuple[ColumnSpec, ...]:
     return (_SINCE, name, _IMPACT, *bar, _NEXT)
 
 
+def _fit_columns(room: int, axis: str, title: int, impact: int, step: int) -> tuple[ColumnSpec, ...]:
+    """Return the columns for rows whose title, impact and next step need the given widths.
+
+    The duration bars are shown only if they cut no text. A long title also takes the space that is left over.
+    """
+    since, name, *_ = columns(room)
+    impact, step = max(impact, _IMPACT.narrowest_width), max(min(step, _NEXT.max_width), _NEXT.width)
+    free = room - GUTTER - _SCROLLBAR_WIDTH - since.width - impact - step - 3 * GAP
+    if free < name.width and room < BARS_MIN_WIDTH:
+        return columns(room, axis)
+    title = max(title, _MIN_TITLE_WIDTH)
+    has_bars = room >= BARS_MIN_WIDTH and title + GAP + BAR_WIDTH <= free
+    if has_bars:
+        free -= GAP + BAR_WIDTH
+    return (
+        since,
+        replace(name, width=min(max(title, name.width), free if has_bars else max(free, name.width))),
+        replace(_IMPACT, width=impact, max_width=max(impact, _IMPACT.max_width)),
+        *((ColumnSpec("bar", axis, BAR_WIDTH),) if has_bars else ()),
+        replace(_NEXT, width=step),
+    )
+
+
 def axis_title(times: TimeFormatter, now: float, span_s: float) -> str:
     """Format the start and end of the time axis, such as `13:45      14:00`. A start days ago is shown as a date."""
     begin = now - span_s
@@ -82,11 +107,19 @@ class ProblemListRows:
         put_off_until: Callable[[str], float],
     ) -> None:
         self.problems = problems
-        self._width, self._columns = room, columns(room)
-        placed = lay_out(self._columns, room - GUTTER - _SCROLLBAR_WIDTH)
-        self._impact_width = next((column.width for column in placed if column.spec is _IMPACT), None)
+        self._width = room
         self._times, self._now, self._key_hint, self._snoozed_until = times, now, key, put_off_until
         self._span_s = axis_span(problems, now)
+        measured = problems[:_MAX_MEASURED_PROBLEMS]
+        self.columns = _fit_columns(
+            room,
+            self.axis,
+            max((text_width(problem_title(problem)) for problem in measured), default=0),
+            max((text_width(_impact_text(problem)) for problem in measured), default=0),
+            max((cell_width(self._next_step_cell(problem)) for problem in measured), default=0),
+        )
+        placed = lay_out(self.columns, room - GUTTER - _SCROLLBAR_WIDTH)
+        self._impact_width = next((column.width for column in placed if column.spec.key == _IMPACT.key), None)
         self._index = {problem.key: index for index, problem in enumerate(problems)}
 
     @property
@@ -104,10 +137,10 @@ class ProblemListRows:
         cells: dict[str, TextRun | Line] = {
             "since": time_cell(_format_start_time(problem, self._times, self._now), problem.since),
             "what": TextRun(
-                fit_problem_title(problem, self._columns[1].width), tone, value=problem_title(problem)
+                fit_problem_title(problem, self.columns[1].width), tone, value=problem_title(problem)
             ),
             "does": TextRun(
-                short_effect(problem.effect, self._impact_width) or safe(problem.reason or ""),
+                _impact_text(problem, self._impact_width),
                 _impact_tone(problem),
                 value=short_effect(problem.effect, None) or problem.reason,
             ),
@@ -119,7 +152,7 @@ class ProblemListRows:
             "next": self._snooze_cell(problem) if problem.is_put_off else self._next_step_cell(problem),
         }
         symbol = TextRun(SEVERITY_SIGN[problem.severity], tone)
-        return Row(problem.key, tuple(cells[column.key] for column in self._columns), sign=symbol)
+        return Row(problem.key, tuple(cells[column.key] for column in self.columns), sign=symbol)
 
     def _snooze_cell(self, problem: Problem) -> TextRun:
         """Format the remaining snooze time, or the key to unsnooze if the snooze has no end."""
@@ -145,6 +178,11 @@ class ProblemListRows:
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(key) if isinstance(key, str) else None
+
+
+def _impact_text(problem: Problem, width: int | None = None) -> str:
+    """Return a problem's effect, shortened to `width`, or its reason if it has no measurable effect."""
+    return short_effect(problem.effect, width) or safe(problem.reason or "")
 
 
 def _impact_tone(problem: Problem) -> Tone:

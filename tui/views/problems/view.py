@@ -103,9 +103,9 @@ class ProblemsView(DetailedTableView):
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         if self._mode is ProblemTableMode.ALL:
             model = self.table.model
-            return problem_rows.columns(
-                self.available_width, model.axis if isinstance(model, problem_rows.ProblemListRows) else ""
-            )
+            if isinstance(model, problem_rows.ProblemListRows):
+                return model.columns
+            return problem_rows.columns(self.available_width)
         return topic_problems.COLUMNS if self._mode is ProblemTableMode.TOPICS else problems.COLUMNS
 
     def set_filter(self, text: str) -> None:
@@ -281,7 +281,8 @@ class ProblemsView(DetailedTableView):
         if problem is not None:
             self.post_message(Navigate(problem_location(problem)))
         elif topic is not None:
-            self.post_message(Navigate(Location(ScreenName.TOPIC, topic)))
+            partition = event.key[1] if isinstance(event.key, tuple) else None
+            self.post_message(Navigate(Location(ScreenName.TOPIC, topic, partition=partition)))
 
     @property
     def _selected_problem(self) -> Problem | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 
 from textual import on
 
@@ -10,18 +11,20 @@ from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.help_page import REPLICAS, HelpPage
+from ktui.tui.views.help_page import LEADER, REPLICAS, HelpPage
 from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.tui.views.topic.dead_letter_note import DeadLetterNote
 from ktui.tui.views.topic.details import DetailsReader
 from ktui.tui.views.topic.summary import summary_lines, title
 from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
+from ktui.tui.views.topic.tabs.partitions import PartitionsTab
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
@@ -39,6 +42,7 @@ class TopicView(TabbedView):
             ("access", "each principal's permissions and the ACLs behind them"),
             ("END START", "end offset and log start offset"),
             ("ELIGIBLE", "replicas that can become leader without data loss"),
+            LEADER,
             *REPLICAS,
         ),
         (
@@ -53,6 +57,7 @@ class TopicView(TabbedView):
         self._dead_letters = DeadLetterNote(state, self, self.update_view)
         context = TabContext(state, self, self._details, self.update_view)
         self._tabs = {tab_class.NAME: tab_class(context) for tab_class in TABS}
+        self._opened: Location | None = None
         super().__init__(state, {name: tab.table for name, tab in self._tabs.items()})
 
     @property
@@ -74,6 +79,14 @@ class TopicView(TabbedView):
         self._details.reset()
         for tab in self._tabs.values():
             tab.begin(subject)
+
+    def show_location(self, place: Location) -> None:
+        """Show the topic and select the location's partition, unless the user is only coming back to it."""
+        partition = None if place is self._opened else place.partition
+        self._opened = place
+        super().show_location(place if partition is None else replace(place, aspect=PartitionsTab.NAME))
+        if partition is not None:
+            self.table.move_to_key(partition)
 
     def update_view(self) -> None:
         topic = self._topic

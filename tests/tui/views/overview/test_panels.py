@@ -47,6 +47,7 @@ from ktui.widgets.text.fitting import cell_width
 from tests.tui.builders import (
     GIB,
     NOW,
+    SETTINGS,
     broker,
     kraft,
     partition,
@@ -382,3 +383,16 @@ def test_groups_that_could_not_be_listed_are_not_shown_as_none() -> None:
     groups = replace(EMPTY_GROUPS, is_listed=True, stale_coordinators=frozenset({1}))
     panel = group_panel(facts(small(), groups=groups), 70, 8)
     assert lines(panel) == ["Unknown: not every broker listed its groups."]
+
+
+@pytest.mark.parametrize("height", [12, 17, 20])
+def test_the_next_step_stays_visible_in_a_small_terminal(height: int) -> None:
+    shapes = {"a": ((2,), 1), "b": ((1, 2), 2), "c": ((1, 2, 3), 2), "d": ((1, 2, 3), 1)}
+    topics = [
+        topic(name, [partition(0, replicas)], settings=replace(SETTINGS, min_isr=least))
+        for name, (replicas, least) in shapes.items()
+    ]
+    health = lay_out_panels(facts(without_broker_2(kraft(topics))), Size(80, height))[0]
+    visible = [plain(row.line) for row in health.panel.rows[: health.region.height - 1]]
+    assert len(visible) > 4
+    assert any("Next:" in text for text in visible)

@@ -13,6 +13,7 @@ from ktui.tui.cells.partition_cells import (
     RecentChanges,
     changed_parts,
     describe_cause,
+    leader_column_cell,
 )
 from ktui.tui.lists.selection import AllPartitions, PartitionSelector
 from ktui.tui.lists.slices import SlicedRun, run_steps_sync
@@ -27,7 +28,7 @@ UNREAD = Partition(0, NOT_LOADED, NOT_LOADED, (), (), (), -1)
 
 
 def texts(row: Partition, look: PartitionRowContext = LOOK) -> list[str]:
-    return [plain(cell) for cell in partition_row(topic("orders", [row]), row, look).cells]
+    return [plain(cell).rstrip() for cell in partition_row(topic("orders", [row]), row, look).cells]
 
 
 def test_a_partition_that_is_well() -> None:
@@ -158,3 +159,8 @@ def test_an_offline_partition_does_not_need_a_running_stale_replica(
         offline, PartitionClass.OFFLINE, BrokerStates(frozenset({1, 3}), candidates), "orders"
     )
     assert why == "needs broker 2; 3 is up but out of sync"
+
+
+@pytest.mark.parametrize(("leader", "text"), [(1, "1  "), (3, "3* "), (-1, "none  ")])
+def test_a_leader_that_is_not_preferred_is_marked(leader: int, text: str) -> None:
+    assert plain(leader_column_cell(partition(0, (1, 2, 3), leader=leader))) == text

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.problems.problem_rows import axis_title, columns
+from ktui.tui.views.problems.problem_rows import ProblemListRows, axis_title, columns
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.table_lines import GUTTER
+from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW
 
 UTC = TimeFormatter(is_utc=True)
@@ -26,3 +28,17 @@ def test_in_a_small_window_what_helps_stays() -> None:
         "does",
         "next",
     ]
+
+
+def test_the_duration_bars_give_way_to_a_long_name() -> None:
+    def cells(group: str) -> dict[str, str]:
+        about = ProblemSubject(group=group)
+        problem = Problem(
+            ProblemKind.OPEN_TRANSACTION, about, Severity.AMBER, NOW - 90, ProblemImpact(records=326)
+        )
+        rows = ProblemListRows([problem], 160, UTC, NOW, lambda command: "W", lambda key: 0.0)
+        return {column.key: plain(cell) for column, cell in zip(rows.columns, rows.row(0).cells, strict=True)}
+
+    for group, has_bar in (("ledger-reader", True), ("ledger-reader-" * 5, False)):
+        assert group in cells(group)["what"]
+        assert ("bar" in cells(group)) is has_bar
