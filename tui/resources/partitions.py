@@ -38,7 +38,7 @@ RESOURCE_TYPE: Final = ResourceType(
                keywords="isr, in-sync replicas, replicas, leaders, followers, replica assignment, elr, shards, "
                "partition leader, leader epoch, eligible leader replicas"),
         Screen("moves", "reassignments.view.ReassignmentsView", "", "show the progress of reassignments", ("moves",),
-               title="reassignments", word="reassignments", in_replay=False, under="partitions",
+               title="reassignments", word="reassignments", in_replay=False,
                keywords="reassignment status, reassignment progress, throttle, replication throttle"),
     ),
     (

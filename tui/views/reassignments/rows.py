@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Collection, Hashable, Sequence
 from typing import Final
 
@@ -17,23 +18,25 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=14, holds_names=True),
     ColumnSpec("partition", "PART", 5, Align.RIGHT),
-    ColumnSpec("removing", "FROM", 9, min_width=6),
-    ColumnSpec("adding", "TO", 9, min_width=6),
+    ColumnSpec("removing", "REMOVING", 9, min_width=8),
+    ColumnSpec("adding", "ADDING", 9, min_width=6),
     ColumnSpec("done", "DONE", 5, Align.RIGHT, unit="ratio"),
     ColumnSpec("copied", "COPIED", 8, Align.RIGHT, unit="bytes"),
     ColumnSpec("total", "TOTAL", 8, Align.RIGHT, rank=1, unit="bytes"),
     ColumnSpec("rate", "BYTES/S", 8, Align.RIGHT),
     ColumnSpec("left", "ETA", 6, Align.RIGHT, unit="s"),
 )
+RATE_WINDOW_S: Final = 30.0
+"""The time over which copy rates are averaged. A throttled replica fetches in bursts, with long pauses between."""
 MovedPartition = tuple[str, int]
 
 
 @method_aliases(of="rate_for", take="update")
 class CopyRateTracker:
-    """A tracker of each reassignment's copy rate in bytes per second, based on the last two polls."""
+    """A tracker of each reassignment's copy rate in bytes per second, averaged over `RATE_WINDOW_S`."""
 
     def __init__(self) -> None:
-        self._before: dict[MovedPartition, tuple[float, int]] = {}
+        self._samples: dict[MovedPartition, deque[tuple[float, int]]] = {}
         self._per_s: dict[MovedPartition, float] = {}
 
     def update(self, seen: Sequence[ReassignmentProgress], now: float) -> None:
@@ -41,18 +44,20 @@ class CopyRateTracker:
 
         `now` is the monotonic time in seconds. It is used for reassignments that have no `read_at`.
         """
-        samples: dict[MovedPartition, tuple[float, int]] = {}
+        earlier, self._samples, self._per_s = self._samples, {}, {}
         for move in seen:
-            key = (move.topic, move.partition)
             if move.copied_bytes is None:
                 continue
-            at = now if move.read_at is None else move.read_at
-            samples[key] = (at, move.copied_bytes)
-            before = self._before.get(key)
-            if before is not None and at > before[0] and move.copied_bytes >= before[1]:
-                self._per_s[key] = (move.copied_bytes - before[1]) / (at - before[0])
-        self._before = samples
-        self._per_s = {key: per_s for key, per_s in self._per_s.items() if key in samples}
+            key, at = (move.topic, move.partition), now if move.read_at is None else move.read_at
+            samples = self._samples[key] = earlier.get(key, deque())
+            if samples and move.copied_bytes < samples[-1][1]:  # The replica was truncated, or started over.
+                samples.clear()
+            samples.append((at, move.copied_bytes))
+            while len(samples) > 2 and samples[1][0] <= at - RATE_WINDOW_S:
+                samples.popleft()
+            first_at, first_bytes = samples[0]
+            if at > first_at:
+                self._per_s[key] = (move.copied_bytes - first_bytes) / (at - first_at)
 
     def rate_for(self, move: ReassignmentProgress) -> float | None:
         """Return the copy rate of a reassignment in bytes per second, or None if it is unknown."""

@@ -42,8 +42,10 @@ class ReassignmentsView(TableView):
     ABOUT = HelpPage(
         "Partition reassignments in progress.",
         (
-            ("FROM TO", "brokers that lose a replica, and brokers that gain one"),
+            ("REMOVING", "brokers that lose a replica"),
+            ("ADDING", "brokers that gain a replica"),
             ("DONE", "percentage of the data copied so far"),
+            ("BYTES/S", "copy rate, averaged over 30 seconds"),
         ),
         (
             ("cancel-move", "cancel a reassignment"),
@@ -155,7 +157,7 @@ class ReassignmentsView(TableView):
         """Open the topic of the selected reassignment."""
         event.stop()
         if isinstance(event.key, tuple):
-            self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0])))
+            self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0], partition=event.key[1])))
 
 
 async def _fetch_status(cluster: LiveCluster) -> ReassignmentStatus:

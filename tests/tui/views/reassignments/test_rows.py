@@ -68,3 +68,12 @@ def test_the_rate_is_by_when_brokers_told_the_bytes_however_late_the_screen_is()
     pace.update([replace(move(100), read_at=10.0)], 10.1)
     pace.update([replace(move(300), read_at=12.0)], 14.0)
     assert pace.rate_for(move(300)) == 100
+
+
+def test_bursts_are_averaged_and_a_real_stall_reaches_zero() -> None:
+    pace, rates = CopyRateTracker(), []
+    for second in range(0, 122, 2):
+        pace.update([move(min(second, 80) // 10 * 1_000)], float(second))
+        rates.append(pace.rate_for(move(0)))
+    assert set(rates[15:41]) == {100.0}
+    assert rates[-1] == 0
