@@ -73,31 +73,34 @@ def new_name() -> str:
     return f"keys-{uuid4().hex[:8]}"
 
 
+def field_end(terminal: Terminal, row: int, start: int) -> int:
+    """Return the column at which an input ends. A short input has its hint beside it, on the box's background."""
+    backgrounds = terminal.emulator.backgrounds(row)
+    return backgrounds.index(backgrounds[start - 1], start + 1)
+
+
 def has_focus(terminal: Terminal, label: str) -> bool:
     """Whether the cursor is in the field behind this label: one cell unlike the rest, or all of them light."""
     for row, text in enumerate(terminal.screen_text()):
-        start, end = text.find(">"), text.rfind("│")
+        start = text.find(">")
         if start >= 0 and text[:start].strip("│ *") == label:
-            field = terminal.emulator.backgrounds(row)[start + 2 : end - 1]
+            field = terminal.emulator.backgrounds(row)[start + 2 : field_end(terminal, row, start + 2)]
             return len(set(field)) > 1 or int(field[0][:2], 16) > 127
     return False
 
 
 def value_of(terminal: Terminal, label: str) -> str | None:
     """What stands in the field behind this label; None: it is not there."""
-    for text in terminal.screen_text():
-        before, arrow, after = text.partition(">")
-        if arrow and before.strip("│ *") == label:
-            return after.strip("│ ")
+    for row, text in enumerate(terminal.screen_text()):
+        start = text.find(">")
+        if start >= 0 and text[:start].strip("│ *") == label:
+            return text[start + 2 : field_end(terminal, row, start + 2)].strip()
     return None
 
 
 def fill(terminal: Terminal, label: str, value: str) -> None:
     """Replace what stands in the field that has the focus, or will have it in a moment."""
     terminal.wait_for(lambda _: has_focus(terminal, label), 10)
-    if value_of(terminal, label):
-        terminal.press("ctrl+u")
-        terminal.wait_for(lambda _: value_of(terminal, label) == "", 5)
     terminal.type(value)
     terminal.wait_for(lambda _: value_of(terminal, label) == value, 5)
 
@@ -110,8 +113,9 @@ def fill_all(terminal: Terminal, **values: str) -> None:
             fill(terminal, label, value)
         terminal.wait_for(lambda _, label=label: has_focus(terminal, label), 10)  # type: ignore[misc]
         terminal.press("tab")
-    terminal.wait_for(lambda _: has_focus(terminal, "Other configs"), 10)
     if "more" in values:
+        terminal.press("enter")  # Expands the advanced fields.
+        terminal.wait_for(lambda _: has_focus(terminal, "Other configs"), 10)
         terminal.type(values["more"])
         terminal.wait_for(values["more"], 5)
 

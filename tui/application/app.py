@@ -41,6 +41,7 @@ from ktui.tui.console.state import Clock, ConsoleState
 from ktui.tui.console.state_mailbox import StateMailbox, UpdateThrottle
 from ktui.tui.resources.topics import topic_location
 from ktui.tui.text.header import header_segments
+from ktui.tui.themes.saved_theme import save_theme
 from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal, unexpected_errors
 from ktui.tui.views import keys
@@ -59,7 +60,9 @@ from ktui.widgets.bars.command_bar import CommandBar
 from ktui.widgets.bars.filter_bar import FilterBar
 from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.forms.dialog import Dialog
 from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import line
 
@@ -135,12 +138,15 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """The view that the filter bar applies to. The bar's messages can arrive after another view is shown."""
         self.command_bar = CommandBar(self._complete)
         self.key_bar = KeyBar()
+        self._demo_hint = StatusLine(id="demo-hint") if settings.is_demo else None
         self.too_small = LinesPanel((line(TOO_SMALL),), wrap=True, id="too-small")
 
     def compose(self) -> ComposeResult:
         yield self.header
         yield self.tab_bar
         yield self.pages
+        if self._demo_hint is not None:
+            yield self._demo_hint
         yield self.filter_bar
         yield self.command_bar
         yield self.key_bar
@@ -220,12 +226,23 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
 
     def show_header(self, *, with_tabs: bool = True) -> None:
         """Update the header, the browser tab and, if `with_tabs` is set, the tab bar."""
-        surroundings = self.state.surroundings()
+        surroundings = self.state.surroundings(self.size.width)
         self.header.show(header_segments(self.state.snapshot, surroundings))
+        for screen in self.screen_stack:
+            if isinstance(screen, Dialog):
+                screen.update_title_bar()
+        if self._demo_hint is not None:
+            from ktui.tui.application.demo_hint import demo_hint
+
+            self._demo_hint.show(demo_hint(self.state, self.page_stack))
         if self._tab is not None:
             self._tab.follow(surroundings, self.page_stack.here)
         if with_tabs:
             self.tab_bar.update_tabs(self.state, self.dispatch.offered(), self.page_stack.places)
+
+    def dialog_title(self) -> tuple[StatusSegment, ...]:
+        """Return the header for a dialog. It always names the cluster, because the user is about to change it."""
+        return header_segments(self.state.snapshot, self.state.surroundings(self.size.width), keeps_name=True)
 
     def show_keys(self) -> None:
         """Update the key bar with the keys that currently apply."""
@@ -266,6 +283,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.update_subscriptions()
 
     def on_resize(self, event: events.Resize) -> None:
+        self.call_after_refresh(self.show_header)
         self.call_after_refresh(self.show_keys)
 
     # Navigation
@@ -368,9 +386,13 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.exit()
 
     def switch_theme(self, theme: str) -> None:
-        """Apply a theme and show how to make it permanent."""
+        """Apply a theme and save it for the next start, or else show how to make it permanent."""
         self.apply_theme(theme)
-        self.remark(f'Theme: {theme}. To keep it, set theme = "{theme}" in config.toml.')
+        may_save = not (self.state.settings.look.is_theme_configured or terminal.is_served())
+        if may_save and save_theme(theme):
+            self.remark(f"Theme: {theme}.")
+        else:
+            self.remark(f'Theme: {theme}. To keep it, set theme = "{theme}" in config.toml.')
 
     def show_help(self) -> None:
         """Open the help screen for the current view."""

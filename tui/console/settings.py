@@ -27,6 +27,8 @@ class ConsoleAppearance:
     charset: Charset = Charset.UNICODE
     is_colourless: bool = False
     """Whether colors are disabled by NO_COLOR."""
+    is_theme_configured: bool = False
+    """Whether `config.toml` sets the theme, which then overrides the one saved by `:theme`."""
 
 
 @method_aliases(first_place="initial_location")
@@ -66,6 +68,8 @@ class ConsoleSettings:
     """Whether the user can switch to another cluster from the console."""
     leads_back: bool = False
     """Whether leaving this replay returns to the live console that opened it."""
+    is_demo: bool = False
+    """Whether this replay is `ktui demo`, which suggests what to press next."""
 
     @property
     def may_change(self) -> bool:

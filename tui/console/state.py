@@ -23,13 +23,14 @@ from ktui.tui.console.feed import FeedPort, PlayerPort
 from ktui.tui.console.recordings import OpenedRecording
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
-from ktui.tui.problems.verdict import health_verdict
-from ktui.tui.text.header import HeaderContext, age_line, stale_age
+from ktui.tui.problems.verdict import MAX_TITLE_WIDTH, health_verdict
+from ktui.tui.text.header import HeaderContext, age_line, header_segments, stale_age
 from ktui.tui.text.replay import replay_line
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.tty.charset import Charset
 from ktui.tui.tty.terminal import is_served
 from ktui.widgets.charts.sparklines import Glyphs
+from ktui.widgets.lines.segments import required_width
 from ktui.widgets.text.cells import Line
 
 Clock = Callable[[], float]
@@ -194,8 +195,20 @@ class ConsoleState:
         self.feed.pace(self.pace)
         return self.pace
 
-    def surroundings(self) -> HeaderContext:
-        """Return the header's data other than the snapshot: cluster name, lock state, data age, health and rates."""
+    def surroundings(self, width: int = 0) -> HeaderContext:
+        """Return the header's data other than the snapshot: cluster name, lock state, data age, health and rates.
+
+        The worst problem's title may use all the space that the rest leaves in a header of `width` cells.
+        """
+        context = self._header_context(MAX_TITLE_WIDTH)
+        if width and self.problems.worst is not None:
+            spare = width - required_width(header_segments(self.snapshot, context))
+            if spare > 0:
+                return self._header_context(MAX_TITLE_WIDTH + spare)
+        return context
+
+    def _header_context(self, title_width: int) -> HeaderContext:
+        """Return the header's data, with the worst problem's title shortened to `title_width`."""
         heard_at = self.feed.heard_at()
         response_age_s = None if heard_at is None else self.monotonic() - heard_at
         period_s = self.feed.period_s()
@@ -215,6 +228,7 @@ class ConsoleState:
                 now=self.now(),
                 silence_s=None if self.is_paused else stale_age(response_age_s, period_s),
                 error=self.feed.last_error(),
+                title_width=title_width,
             ),
             self.rates,
         )

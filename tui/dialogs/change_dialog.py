@@ -12,16 +12,25 @@ from textual.message import Message
 
 from ktui.adapters.changes.change import Change, ConfirmKind
 from ktui.adapters.changes.groups.reset_change import ResetOffsets
-from ktui.adapters.changes.plan import ChangePlan, ChangeProgress
+from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.aliases import method_aliases
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.dialogs.change_plan import READING, is_successful, outcome_lines, plan_lines, target_line
+from ktui.tui.dialogs.change_plan import (
+    READING,
+    is_successful,
+    outcome_lines,
+    plan_lines,
+    target_line,
+    with_console_keys,
+)
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.messages import Navigate
 from ktui.widgets.forms.confirm import ConfirmName
 from ktui.widgets.text.cells import Line, TextRun, Tone, line, plain
 
@@ -67,9 +76,11 @@ class ChangeDialog(ConfirmName):
     class Progressed(Message):
         """A message that carries a progress update for the running change."""
 
-        def __init__(self, sentence: str) -> None:
+        def __init__(self, sentence: str, *, is_running: bool = False) -> None:
             super().__init__()
             self.sentence = sentence
+            self.is_running = is_running
+            """Whether the cluster has accepted the change and is still working on it."""
 
     def __init__(
         self,
@@ -80,8 +91,13 @@ class ChangeDialog(ConfirmName):
         action: str,
         prompt: str = "",
         if_refused: str = "",
+        progress_at: Location | None = None,
     ) -> None:
-        """Set up the dialog. `if_refused` is the hint shown if the change is rejected."""
+        """Set up the dialog.
+
+        A dialog that follows a form has `if_refused`, the hint shown if the change is rejected. `progress_at` is a
+        screen that shows the running change, and replaces the dialog as soon as the cluster is working on it.
+        """
         operation = operation_for(change)
         confirmation = operation.confirmation(change)
         subject = operation.subject(change)
@@ -98,10 +114,12 @@ class ChangeDialog(ConfirmName):
             wanted=_EXPECTED_INPUT[confirmation.kind],
             keep_open=True,
             awaits_body=True,
+            back_label="Back to form" if if_refused else "",
         )
         self._state = state
         self._change = change
         self._if_refused = if_refused
+        self._progress_at = progress_at
         self._typed_text = confirmation.expected
         self.also_accepted = confirmation.aliases
         self.is_done = False
@@ -217,11 +235,17 @@ class ChangeDialog(ConfirmName):
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""
-        self.post_message(self.Progressed(progress.sentence))
+        self.post_message(
+            self.Progressed(progress.sentence, is_running=progress.stage is ChangeStage.WAITING)
+        )
 
     def on_change_dialog_progressed(self, event: Progressed) -> None:
-        """Show a progress update in the status line."""
+        """Show a progress update in the status line, or switch to the screen that shows the progress."""
         event.stop()
+        if self._progress_at is not None and event.is_running and self.is_open and not self._failure_lines:
+            self.app.post_message(Navigate(self._progress_at))
+            self.action_leave()
+            return
         self.set_status((line(TextRun(safe(event.sentence), Tone.MUTED)),))
 
     def _show_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
@@ -231,6 +255,7 @@ class ChangeDialog(ConfirmName):
         closes.
         """
         self._state.refresh()
+        lines = with_console_keys(lines, self._state.key)
         if self.is_open and not went_well:
             self._failure_lines = lines
             self.finish(lines)

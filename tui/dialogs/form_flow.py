@@ -1,4 +1,4 @@
-"""The flow from a change's form to its plan. A rejected change returns to the form with its values intact."""
+"""The flow from a change's form to its plan. Leaving the plan unconfirmed returns to the filled-in form."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ from typing import Final
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.common.errors import AdapterError
-from ktui.tui.dialogs.host import DialogHost, show_change
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.dialogs.host import DialogFactory, DialogHost, show_change
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormScreen, Values
 
@@ -21,8 +22,9 @@ async def run_form_flow(
     *,
     title: str,
     action: str,
+    make_dialog: DialogFactory = ChangeDialog,
 ) -> None:
-    """Show a form and then the plan for its change, reopening the filled-in form whenever the change is rejected.
+    """Show a form and then the plan for its change, until the user confirms the plan or cancels the form.
 
     Run this in a worker. An AdapterError from `change_of` is shown in the form as the reason for the rejection.
     """
@@ -34,7 +36,7 @@ async def run_form_flow(
         except AdapterError as error:
             refusal = safe(str(error))
         else:
-            if await show_change(app, change, title, action, _RETRY_HINT):
+            if await show_change(app, change, title, action, _RETRY_HINT, make_dialog):
                 return
-        form = make_form()
-        form.refill(values, refusal)
+        earlier, form = form, make_form()
+        form.resume(earlier, refusal)

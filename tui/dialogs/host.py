@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import AbstractContextManager
 from typing import Any, Final, Protocol
 
@@ -53,16 +54,26 @@ class DialogHost(Protocol):
     def post_message(self, message: Any) -> bool: ...
 
 
-async def show_change(app: DialogHost, change: Change, title: str, action: str, if_refused: str = "") -> bool:
-    """Validate a change and show its confirmation dialog. Run this in a worker.
+DialogFactory = Callable[..., ChangeDialog]
+"""A callable with the parameters of `ChangeDialog`."""
 
-    Return False if the change is invalid or was rejected, and True otherwise.
+
+async def show_change(
+    app: DialogHost,
+    change: Change,
+    title: str,
+    action: str,
+    if_refused: str = "",
+    make_dialog: DialogFactory = ChangeDialog,
+) -> bool:
+    """Validate a change, show its confirmation dialog, and return whether the user confirmed it.
+
+    Run this in a worker.
     """
     try:
         operation_for(change).check(change)
     except AdapterError as error:
         app.refuse(str(error))
         return False
-    dialog = ChangeDialog(app.state, change, title, action=action, if_refused=if_refused)
-    await app.push_screen_wait(dialog)
-    return not dialog.is_refused
+    dialog = make_dialog(app.state, change, title, action=action, if_refused=if_refused)
+    return bool(await app.push_screen_wait(dialog))

@@ -16,9 +16,10 @@ from ktui.adapters.parsing.fields import Field, FieldTimeContext, Values
 from ktui.tui.actions.command import Command
 from ktui.tui.actions.resource_types import resource_type_of
 from ktui.tui.actions.selection import Selection
+from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.change_form import NOTHING_OFFERED, ChangeForm, form_fields, parse_form
 from ktui.tui.dialogs.form_flow import run_form_flow
-from ktui.tui.dialogs.host import DialogHost, show_change
+from ktui.tui.dialogs.host import DialogFactory, DialogHost, show_change
 from ktui.tui.text.sanitise import safe
 
 
@@ -92,6 +93,7 @@ async def show_change_form(
     *,
     offered: Mapping[str, str] = NOTHING_OFFERED,
     finish: Callable[[Any], Awaitable[Change]] | None = None,
+    make_dialog: DialogFactory = ChangeDialog,
 ) -> None:
     """Show a form titled `about` for the fields that are not in `here`, then show the plan.
 
@@ -100,7 +102,7 @@ async def show_change_form(
     title = _operation_title(operation)
     action = operation.action or title.partition(" ")[0].capitalize()
     if not form_fields(operation, here):
-        await show_change(app, operation.build_change(here), title, action)
+        await show_change(app, operation.build_change(here), title, action, make_dialog=make_dialog)
         return
     now = FieldTimeContext(app.state.clock_ms, app.state.times.shown_zone)
 
@@ -116,7 +118,7 @@ async def show_change_form(
         )
         return change if finish is None else await finish(change)
 
-    await run_form_flow(app, create_form, build_change, title=title, action=action)
+    await run_form_flow(app, create_form, build_change, title=title, action=action, make_dialog=make_dialog)
 
 
 def _operation_title(operation: Operation[Any]) -> str:

@@ -18,7 +18,7 @@ from ktui.widgets.text.fitting import cut_start
 NOT_YET: Final = "○"
 LOCAL: Final = TimeFormatter()
 MAX_TITLE_WIDTH: Final = 40
-"""The maximum width of the worst problem's title in the header."""
+"""The width to which the header shortens the worst problem's title, unless it has space to spare."""
 
 
 def health_verdict(
@@ -29,6 +29,7 @@ def health_verdict(
     now: float = 0.0,
     silence_s: float | None = None,
     error: str | None = None,
+    title_width: int = MAX_TITLE_WIDTH,
 ) -> HealthIndicator:
     """Return the header's health summary: not connected, stale, the worst problem, loading or OK.
 
@@ -41,7 +42,7 @@ def health_verdict(
         return HealthIndicator(f"STALE {age(silence_s)}", Tone.BAD)
     if worst is not None:
         more = len(problems.counted_problems) - 1
-        text = headline(worst, times, now) + (f" (+{number(more)} more)" if more else "")
+        text = headline(worst, times, now, title_width) + (f" (+{number(more)} more)" if more else "")
         return HealthIndicator(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
     if not snapshot.is_loaded:
         return HealthIndicator("loading topics…", Tone.MUTED, NOT_YET)

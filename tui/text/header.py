@@ -44,14 +44,17 @@ class HeaderContext:
     rates: RatesSnapshot = EMPTY_RATES
 
 
-def header_segments(snapshot: ClusterSnapshot, around: HeaderContext) -> tuple[StatusSegment, ...]:
+def header_segments(
+    snapshot: ClusterSnapshot, around: HeaderContext, *, keeps_name: bool = False
+) -> tuple[StatusSegment, ...]:
     """Build the header's segments, ranked by the order in which they are dropped on a narrow screen.
 
-    Health, brokers and data age (rank 0) always stay. The partition and topic counts are dropped first.
+    Health, brokers and data age (rank 0) always stay. The partition and topic counts are dropped first. With
+    `keeps_name`, the cluster's name and environment stay too, and the health text is cut instead.
     """
-    parts = [StatusSegment((_badge(around.name, around),), rank=1)]
+    parts = [StatusSegment((_badge(around.name, around),), rank=0 if keeps_name else 1)]
     if around.environment:
-        parts.append(StatusSegment((_badge(around.environment, around),), rank=3))
+        parts.append(StatusSegment((_badge(around.environment, around),), rank=0 if keeps_name else 3))
     parts.append(StatusSegment((around.verdict.run,)))
     lock = _lock_indicator(around)
     if lock is not None:

@@ -19,6 +19,7 @@ from ktui.frozen import frozen
 from ktui.tui.console.settings import ConsoleAppearance
 from ktui.tui.profiles.config import Config
 from ktui.tui.profiles.toml_lines import find_setting_line
+from ktui.tui.themes.saved_theme import read_saved_theme
 from ktui.tui.tty.charset import detect_charset
 from ktui.tui.tty.terminal import TERMINAL_THEME, has_few_colours, has_no_colour, is_light
 
@@ -183,15 +184,23 @@ OWN_THEMES: Final[Mapping[str, Theme]] = {
 def resolve_appearance(config: Config) -> ConsoleAppearance:
     """Return the configured theme and character set, limited to what the terminal supports.
 
-    Raises ConfigError if the theme does not exist.
+    Without a configured theme, the last one chosen with `:theme` is used. Raises ConfigError if the configured
+    theme does not exist.
     """
     name = config.theme.lower() if config.theme else None
     if name is not None and name not in OWN_THEMES and name not in BUILTIN_THEMES:
         line = find_setting_line(read_text(config.file), ("theme",)) if config.path.is_file() else None
         where = f"line {line}: " if line else ""
         raise ConfigError(f"{config.file}: {where}theme: {name!r} is not one of {', '.join(OWN_THEMES)}")
+    if name is None and (saved := read_saved_theme()) in (*OWN_THEMES, *BUILTIN_THEMES):
+        name = saved
     if has_few_colours():
         name = TERMINAL_THEME
     elif name is None and is_light():
         name = LIGHT
-    return ConsoleAppearance(name, detect_charset(config.wants_ascii), is_colourless=has_no_colour())
+    return ConsoleAppearance(
+        name,
+        detect_charset(config.wants_ascii),
+        is_colourless=has_no_colour(),
+        is_theme_configured=bool(config.theme),
+    )

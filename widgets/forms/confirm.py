@@ -64,11 +64,13 @@ class ConfirmName(Dialog[bool]):
         wanted: str = "the full name",
         keep_open: bool = False,
         awaits_body: bool = False,
+        back_label: str = "",
     ) -> None:
         """Create the dialog.
 
         With `awaits_body`, nothing can be confirmed until `set_body` supplies the text that the user must read
-        first. `wanted` describes the expected text in hints.
+        first. `wanted` describes the expected text in hints. `back_label` labels the cancel button if leaving
+        without confirming returns to an earlier step.
         """
         super().__init__()
         self.expected = expected
@@ -78,6 +80,7 @@ class ConfirmName(Dialog[bool]):
         self._action = action
         self._keep_open = keep_open
         self._wanted = wanted
+        self._back_label = back_label
         self._awaits_body = awaits_body
         self._was_confirmed = False
         self.is_refused = False
@@ -86,11 +89,11 @@ class ConfirmName(Dialog[bool]):
         self._typed_name = LineInput(id="name")
         self._entry = Horizontal(Note(line(TextRun("> ", Tone.KEY))), self._typed_name, id="entry")
         self._status = LinesPanel(wrap=True, id="status")
-        self._cancel = PushButton("Cancel", id="cancel")
+        self._cancel = PushButton(back_label or "Cancel", id="cancel")
         self._act = PushButton(action, tone=Tone.BAD, id="act")
         self._act.block(self._locked_reason)
 
-    def compose(self) -> ComposeResult:
+    def compose_boxes(self) -> ComposeResult:
         buttons = Horizontal(self._cancel, self._act, id="buttons")
         yield self.make_box(self._title, self._body, self._prompt, self._entry, self._status, buttons)
 
@@ -151,7 +154,7 @@ class ConfirmName(Dialog[bool]):
         self.set_status(())
         self._prompt.display = self._entry.display = False
         self._act.block("refused")
-        self._cancel.set_label("Close")
+        self._cancel.set_label(self._back_label or "Close")
         self._cancel.focus()
         self.call_after_refresh(self.fit_scrolling_part)
 
@@ -236,7 +239,11 @@ class ConfirmName(Dialog[bool]):
 class Notice(Dialog[None]):
     """A dialog that shows a message with scrollable details until it is closed."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q", "leave", "Close", id="dialog.cancel")]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("escape,q", "leave", "Close", id="dialog.cancel"),
+        Binding("up,k", "scroll_details(-1)", show=False),
+        Binding("down,j", "scroll_details(1)", show=False),
+    ]
 
     def __init__(
         self, title: str, sentence: str, details: Sequence[Line] = (), *, tone: Tone = Tone.NORMAL
@@ -247,7 +254,7 @@ class Notice(Dialog[None]):
         self._details = LinesPanel(details, wrap=True, focusable=True, id="details")
         self._close = PushButton("Close", id="close")
 
-    def compose(self) -> ComposeResult:
+    def compose_boxes(self) -> ComposeResult:
         buttons = Horizontal(self._close, id="buttons")
         yield self.make_box(self._title, self._sentence, self._details, buttons)
 
@@ -257,6 +264,16 @@ class Notice(Dialog[None]):
     def scrolling_part(self) -> Widget:
         """Return the details, which scroll if they do not fit."""
         return self._details
+
+    def set_details(self, lines: Sequence[Line]) -> None:
+        """Replace the details and refit the dialog, unless it has closed."""
+        if self.is_open:
+            self._details.show(lines)
+            self.call_after_refresh(self.fit_scrolling_part)
+
+    def action_scroll_details(self, lines: int) -> None:
+        """Scroll the details, even while the close button has focus."""
+        self._details.action_scroll_by(lines)
 
     def action_leave(self) -> None:
         """Close the dialog."""

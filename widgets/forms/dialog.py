@@ -2,22 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TypeVar
+from typing import Protocol, TypeVar, runtime_checkable
 
+from textual.app import ComposeResult
 from textual.await_complete import AwaitComplete
 from textual.containers import Vertical
 from textual.content import Content
 from textual.screen import ModalScreen
 from textual.widget import Widget
 
+from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
 
 Result = TypeVar("Result")
 MIN_BODY_HEIGHT = 2
 WIDE_TERMINAL_COLUMNS = 140
 """The terminal width from which dialogs are wider, unless another widget is to their left."""
+
+
+@runtime_checkable
+class TitledApp(Protocol):
+    """An application whose title bar stays visible above its dialogs."""
+
+    def dialog_title(self) -> Sequence[StatusSegment]:
+        """Return the content of the title bar for a dialog."""
 
 
 class SafeModalScreen(ModalScreen[Result]):
@@ -47,7 +58,10 @@ class SafeModalScreen(ModalScreen[Result]):
 
 
 class Dialog(SafeModalScreen[Result]):
-    """A centred modal box whose one scrolling widget gets the height that the others leave free."""
+    """A centred modal box whose one scrolling widget gets the height that the others leave free.
+
+    The dialog covers the screen, so it repeats the title bar of a `TitledApp`.
+    """
 
     DEFAULT_CSS = """
     Dialog { align: center middle; }
@@ -56,9 +70,27 @@ class Dialog(SafeModalScreen[Result]):
         padding: 0 1; border: round $border; background: $background; color: $foreground;
     }
     Dialog > #box.wide:first-child { width: 120; }
+    Dialog > #title-bar { dock: top; }
     Dialog #buttons { height: 1; margin-top: 1; }
     Dialog LinesPanel { height: auto; }
     """
+
+    _title_bar: StatusLine | None = None
+
+    def compose(self) -> ComposeResult:
+        yield from self.compose_boxes()
+        if isinstance(self.app, TitledApp):
+            self._title_bar = StatusLine(self.app.dialog_title(), id="title-bar")
+            yield self._title_bar
+
+    def compose_boxes(self) -> ComposeResult:
+        """Yield the box from `make_box`, and any widgets beside it. Subclasses must implement this."""
+        raise NotImplementedError
+
+    def update_title_bar(self) -> None:
+        """Show the application's current title."""
+        if self._title_bar is not None and isinstance(self.app, TitledApp):
+            self._title_bar.show(self.app.dialog_title())
 
     def make_box(self, title: str, *parts: Widget) -> Vertical:
         """Create the dialog's titled box around the given widgets."""
@@ -83,6 +115,7 @@ class Dialog(SafeModalScreen[Result]):
         taken = sum(
             self._child_height(child, box.size.width) + child.styles.margin.height for child in others
         )
+        taken += part.styles.margin.height + (self._title_bar is not None)
         part.styles.max_height = max(MIN_BODY_HEIGHT, self.size.height - taken - 2)
 
     def _child_height(self, child: Widget, width: int) -> int:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import field, replace
-from typing import ClassVar
+from typing import ClassVar, Final
 
 from textual import on
 from textual.app import ComposeResult
@@ -26,11 +26,14 @@ from ktui.widgets.forms.form_fields import (
 from ktui.widgets.forms.inputs import Choice
 from ktui.widgets.forms.line_input import LineInput, printable
 from ktui.widgets.forms.push_button import PushButton
+from ktui.widgets.forms.sections import AdvancedToggle, SectionHeading
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 Values = Mapping[str, str]
 SEND_GROUP = "form.send"
+TALL_TERMINAL_ROWS: Final = 36
+"""The terminal height from which a form with sections has a blank line between its fields."""
 
 
 @frozen
@@ -61,6 +64,11 @@ class FormScreen(Dialog[dict[str, str] | None]):
     DEFAULT_CSS = """
     FormScreen #fields { height: auto; scrollbar-size-vertical: 1; }
     FormScreen #buttons { margin-top: 0; }
+    FormScreen.sectioned #fields { margin: 1 0; }
+    FormScreen.sectioned.tall FieldRow { margin-top: 1; }
+    FormScreen.sectioned.tall FieldRow:first-child { margin-top: 0; }
+    FormScreen.sectioned.tall #buttons { margin-top: 1; }
+    FormScreen.sectioned.dense #fields, FormScreen.dense SectionHeading, FormScreen.dense AdvancedToggle { margin: 0; }
     """
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+s", "send", "Send", priority=True, id="form.send"),
@@ -87,6 +95,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._specs = tuple(fields)
         self._rows: list[FieldRow] = []
         self._fields = VerticalScroll(id="fields")
+        self._advanced = AdvancedToggle()
         self._intro = LinesPanel(intro, wrap=True, id="intro")
         self._preview = LinesPanel(wrap=True, id="preview")
         self._sentence = LinesPanel(wrap=True, id="sentence")
@@ -101,14 +110,50 @@ class FormScreen(Dialog[dict[str, str] | None]):
 
     def refill(self, values: Values, refusal: str) -> None:
         """Prefill the form, before it is shown, with earlier input and the reason that input was rejected."""
-        self._specs = tuple(replace(spec, value=values.get(spec.key, spec.value)) for spec in self._specs)
+        self._specs = tuple(
+            replace(spec, value=values[spec.key], origin="")
+            if values.get(spec.key, spec.value) != spec.value
+            else spec
+            for spec in self._specs
+        )
         self._initial_error = refusal
 
-    def compose(self) -> ComposeResult:
+    def resume(self, earlier: FormScreen, refusal: str = "") -> None:
+        """Take over the input of a closed form, including its hidden fields and the fields that it added."""
+        self._specs = tuple(row.spec for row in earlier._rows)
+        self.refill({row.spec.key: row.value for row in earlier._rows}, refusal)
+
+    def compose_boxes(self) -> ComposeResult:
         self._rows = [FieldRow(spec) for spec in self._specs]
-        self._fields = VerticalScroll(*self._rows, id="fields", can_focus=False)
+        self._advanced.is_expanded = any(row.value for row in self._advanced_rows)
+        self._fields = VerticalScroll(*self._rows_with_headings(), id="fields", can_focus=False)
+        self.set_class(any(spec.section for spec in self._specs), "sectioned")
+        self._choose_spacing()
         buttons = Horizontal(self._send, self._cancel, id="buttons")
         yield self.make_box(self._title, self._intro, self._fields, self._preview, self._sentence, buttons)
+
+    def _rows_with_headings(self) -> Iterator[Widget]:
+        """Yield the field rows, each section's heading, and the toggle above the advanced fields."""
+        first_advanced = next(iter(self._advanced_rows), None)
+        for row in self._rows:
+            if row is first_advanced:
+                yield self._advanced
+            elif row.spec.section:
+                yield SectionHeading(row.spec.section)
+            yield row
+
+    @property
+    def _advanced_rows(self) -> list[FieldRow]:
+        return [row for row in self._rows if row.spec.is_advanced]
+
+    def on_resize(self) -> None:
+        self._choose_spacing()
+
+    def _choose_spacing(self) -> None:
+        """Space the fields out in a tall terminal. In a short one, give up the blank lines for the advanced fields."""
+        is_tall = self.app.size.height >= TALL_TERMINAL_ROWS
+        self.set_class(is_tall, "tall")
+        self.set_class(self._advanced.is_expanded and not is_tall, "dense")
 
     def on_mount(self) -> None:
         self._intro.display = bool(self._intro.lines)
@@ -248,9 +293,12 @@ class FormScreen(Dialog[dict[str, str] | None]):
             self._focused_before_submit.focus()
 
     def _focus_first(self, keys: Collection[str]) -> None:
-        """Focus the first field whose key is in `keys`."""
+        """Focus the first field whose key is in `keys`, expanding the advanced fields if it is one of them."""
         for row in self._rows:
             if row.spec.key in keys:
+                if row.spec.is_advanced and not self._advanced.is_expanded:
+                    self._advanced.is_expanded = True
+                    self._update_from_values()
                 row.field.focus()
                 return
 
@@ -258,8 +306,11 @@ class FormScreen(Dialog[dict[str, str] | None]):
         """Update field visibility, error messages and the preview to match the current values."""
         errors, values = self.errors(), self.values()
         for row in self._rows:
-            row.display = is_field_visible(row.spec, values)
+            is_collapsed = row.spec.is_advanced and not self._advanced.is_expanded
+            row.display = is_field_visible(row.spec, values) and not is_collapsed
             row.show_error(errors.get(row.spec.key, "") if row.touched else "")
+        self._advanced.describe(self._advanced_rows)
+        self._choose_spacing()
         if self._make_preview:
             preview = self._make_preview(self.values())
             self._update_panel(
@@ -285,6 +336,16 @@ class FormScreen(Dialog[dict[str, str] | None]):
         """Revalidate the form when a field changes."""
         event.stop()
         self._update_from_values()
+
+    @on(AdvancedToggle.Toggled)
+    def _handle_advanced_toggled(self, event: AdvancedToggle.Toggled) -> None:
+        """Show the advanced fields and focus the first, or hide them."""
+        event.stop()
+        self._update_from_values()
+        if self._advanced.is_expanded:
+            field = self._advanced_rows[0].field
+            field.focus()
+            self.call_after_refresh(field.scroll_visible, animate=False)
 
     @on(FieldRow.Entered)
     def _handle_field_entered(self, event: FieldRow.Entered) -> None:

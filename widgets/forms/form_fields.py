@@ -61,6 +61,14 @@ class FieldSpec:
     """
     suggestions: tuple[str, ...] = ()
     """Completions for the typed text. The right arrow accepts one, or ctrl+n in a multi-line field."""
+    placeholder: str = ""
+    """The text that an empty single-line input shows."""
+    width: int | None = None
+    """The width of a short input, which has its hint beside it. Other inputs fill the row."""
+    section: str = ""
+    """The heading that is shown above this field."""
+    is_advanced: bool = False
+    """Whether the field is hidden until the user expands the advanced fields, which must come last."""
 
 
 def is_field_visible(spec: FieldSpec, values: Mapping[str, str]) -> bool:
@@ -87,6 +95,7 @@ class FieldRow(Vertical):
     FieldRow #label {{ width: {LABEL_WIDTH - 2}; }}
     FieldRow LineInput {{ width: 1fr; }}
     FieldRow #remark {{ width: 1fr; height: auto; min-height: 1; margin-left: {LABEL_WIDTH}; }}
+    FieldRow > Horizontal > #remark {{ margin-left: 2; }}
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [*ARROWS]
@@ -120,15 +129,22 @@ class FieldRow(Vertical):
                 self.field = LineInput(spec.value, is_secret=True)
             case FieldKind.TEXT | FieldKind.INT:
                 suggester = SuggestFromList(spec.suggestions) if spec.suggestions else None
-                self.field = LineInput(spec.value, suggester=suggester)
-                # Typing replaces the default number. Otherwise, typing 5 after 1 would give 15.
-                self.field.select_on_focus = spec.kind is FieldKind.INT
+                self.field = LineInput(spec.value, placeholder=spec.placeholder, suggester=suggester)
+        if isinstance(self.field, LineInput):
+            # Typing replaces the value, as in a browser. Otherwise, typing 5 after 1 would give 15.
+            self.field.select_on_focus = True
+        if spec.width is not None:
+            self.field.styles.width = spec.width
         self._label = Note(line(spec.label + (" *" if spec.required else "")), id="label")
         self._remark = LinesPanel(wrap=True, id="remark")
 
     def compose(self) -> ComposeResult:
-        yield Horizontal(self._label, Note(line(TextRun("> ", Tone.KEY))), self.field)
-        yield self._remark
+        parts = (self._label, Note(line(TextRun("> ", Tone.KEY))), self.field)
+        if self.spec.width is None:
+            yield Horizontal(*parts)
+            yield self._remark
+        else:
+            yield Horizontal(*parts, self._remark)
 
     def on_mount(self) -> None:
         self.show_error("")
@@ -165,8 +181,6 @@ class FieldRow(Vertical):
         """Mark the field as touched and post `Changed`."""
         event.stop()
         self.touched = True
-        if isinstance(self.field, LineInput) and self.value != self.spec.value:
-            self.field.select_on_focus = False  # Let the user edit their input, not retype it.
         self.post_message(self.Changed(self))
 
     @on(LineInput.Submitted)

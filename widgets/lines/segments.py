@@ -30,7 +30,7 @@ def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
     The right-aligned group is truncated last.
     """
     visible = [segment for segment in segments if cell_width(segment.runs)]
-    while _required_width(visible) > width:
+    while required_width(visible) > width:
         least_important = max(range(len(visible)), key=lambda index: (visible[index].rank, index))
         if visible[least_important].rank == 0:
             break
@@ -44,7 +44,7 @@ def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
     return (*shown, TextRun(" " * (available - cell_width(shown))), *right)
 
 
-def _required_width(segments: Sequence[StatusSegment]) -> int:
+def required_width(segments: Sequence[StatusSegment]) -> int:
     """Return the total width of the segments and the gaps between them."""
     return sum(cell_width(segment.runs) for segment in segments) + GAP * max(0, len(segments) - 1)
 

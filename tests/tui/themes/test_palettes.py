@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.tui.console.settings import ConsoleAppearance
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.themes.palettes import OWN_THEMES, resolve_appearance
+from ktui.tui.themes.saved_theme import save_theme
 from ktui.tui.themes.textual_themes import KNOWN_THEMES, adapt_textual_theme
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
@@ -106,7 +107,7 @@ async def test_a_theme_is_put_on_by_its_word() -> None:
             await shown.type(typed)
             await shown.press("enter")
             assert shown.app.theme == worn
-        assert 'Theme: ktui-dark. To keep it, set theme = "ktui-dark" in config.toml.' in said(shown)
+        assert "Theme: ktui-dark." in said(shown)
         await shown.press("colon")
         await shown.type("theme pink")
         await shown.press("enter")
@@ -161,3 +162,20 @@ def test_a_light_terminal_gets_the_light_theme_unless_one_is_configured(
 ) -> None:
     monkeypatch.setenv("COLORFGBG", colours)
     assert resolve_appearance(Config(theme=configured)).theme == worn
+
+
+async def test_a_chosen_theme_is_used_at_the_next_start_unless_one_is_configured() -> None:
+    async with console(small()) as shown:
+        shown.app.switch_theme("nord")
+    assert resolve_appearance(Config()).theme == "nord"
+    configured = resolve_appearance(Config(theme="ktui-light"))
+    assert configured.theme == "ktui-light"
+    async with console(small(), look=configured) as shown:
+        shown.app.switch_theme("terminal")
+        await shown.until(lambda: "To keep it" in shown.text)
+    assert resolve_appearance(Config()).theme == "nord"
+
+
+def test_a_saved_theme_that_no_longer_exists_is_ignored() -> None:
+    assert save_theme("pink")
+    assert resolve_appearance(Config()).theme is None

@@ -12,10 +12,16 @@ import pytest
 from textual import events
 
 from ktui.adapters.changes.executor import ChangePaths
+from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.dialogs import form_flow
+from ktui.tui.dialogs.change_plan import with_console_keys
 from ktui.tui.dialogs.host import show_change
 from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.tabs import current_tab
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.text.cells import line, plain
+from tests.adapters.changes.little_cluster import SlowCluster
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, on_topics, opened
@@ -33,7 +39,7 @@ async def test_more_partitions_by_keyboard(stage: Stage) -> None:
         await ui.type("12")
         await ui.press("tab")
         assert "must be more than 12" in ui.text
-        await ui.press("shift+tab", "backspace")
+        await ui.press("shift+tab", "end", "backspace")
         await ui.type("4")
         await ui.press("ctrl+s")
         await ui.until(lambda: "partitions   12 → 14" in ui.text)
@@ -286,6 +292,39 @@ async def test_partitions_move_by_a_plan_that_is_shown_first(stage: Stage) -> No
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Reassigned 12 partitions." in ui.text)
+
+
+async def test_a_running_reassignment_opens_its_screen_and_is_followed_to_the_end(stage: Stage) -> None:
+    slow = SlowCluster(stage.admin)
+    async with on_topics(stage) as ui:
+        await ui.press("G", "enter", "space")
+        await opened(ui, "M")
+        await ui.press("tab", "2", "ctrl+s")
+        await ui.until(lambda: "payments-0   1,2,3 → " in ui.text)
+        await ui.press("escape")
+        await ui.until(lambda: "> 2" in ui.text)
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "payments-0   1,2,3 → " in ui.text)
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: "REMOVING" in ui.text)
+        assert current_tab(ui.app.page_stack.places) == "topics"
+        slow.arrive("payments", 0)
+        await ui.until(lambda: "Reassigned 1 partition." in ui.text)
+
+
+def test_a_leftover_throttle_is_removed_by_key_in_the_console() -> None:
+    (advice,) = with_console_keys(
+        (line(f"To remove it, run: {CLEAR_THROTTLE_COMMAND}"),), lambda command: "T"
+    )
+    assert plain(advice) == "To remove it, press T in :reassignments."
+
+
+async def test_enter_on_a_partition_selects_it_in_its_topic(stage: Stage) -> None:
+    async with console(SNAPSHOT, cluster=stage.cluster) as ui:
+        await ui.press("4", "j", "j", "enter")
+        await ui.until(lambda: "[partitions]" in ui.text)
+        assert ui.app.pages.view.query_one(BigTable).cursor_key == 2
 
 
 async def test_only_the_marked_partitions_move(stage: Stage) -> None:

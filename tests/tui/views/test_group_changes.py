@@ -73,7 +73,7 @@ async def test_offsets_are_set_after_each_was_shown(stage: Stage) -> None:
         await ui.type("7x")
         await ui.press("tab")
         assert "must be a whole number" in ui.text
-        await ui.press("shift+tab", "backspace")
+        await ui.press("shift+tab", "end", "backspace")
         await ui.press("ctrl+s")
         await ui.until(lambda: "orders 0   3 → 7" in ui.text)
         assert list(stage.groups.offsets["billing"].values()) == [3, 4]

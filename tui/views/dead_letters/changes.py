@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Final
 
+from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dead_letters.selection import SendBack
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.parsing.fields import FieldTimeContext
@@ -11,9 +13,13 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.change_form import ChangeForm, parse_form
+from ktui.tui.dialogs.form_flow import run_form_flow
 from ktui.tui.dialogs.host import DialogHost
 from ktui.tui.resources.dead_letters import SelectedDeadLetters
 from ktui.tui.text.sanitise import safe
+
+_TITLE: Final = "Send dead letters back"
+_ACTION: Final = "Send"
 
 
 class SendBackDialog(ChangeDialog):
@@ -23,8 +29,16 @@ class SendBackDialog(ChangeDialog):
     the dialog.
     """
 
-    def __init__(self, state: ConsoleState, change: SendBack) -> None:
-        super().__init__(state, change, "Send dead letters back", action="Send")
+    def __init__(
+        self,
+        state: ConsoleState,
+        change: SendBack,
+        title: str = _TITLE,
+        *,
+        action: str = _ACTION,
+        if_refused: str = "",
+    ) -> None:
+        super().__init__(state, change, title, action=action, if_refused=if_refused)
         self._stop = change.tally.stop
         self._keep_open = False
 
@@ -40,10 +54,7 @@ class SendBackDialog(ChangeDialog):
 
 
 async def send_back(app: DialogHost, chosen: Selection) -> None:
-    """Prompt for options and send the selected dead letters back. Runs in a worker.
-
-    If the plan is rejected, the form reopens with the values that the user entered.
-    """
+    """Prompt for options and send the selected dead letters back. Runs in a worker."""
     selected = chosen.resource_as(SelectedDeadLetters)
     if selected is None:
         app.refuse(f"No dead letter is selected. Press {app.state.key('dlq')} to list dead letters.")
@@ -58,20 +69,18 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
     description = (
         f"cause {selected.cause}" if selected.only is None else "dead letter {}:{}".format(*selected.only)
     )
-    form_values: Mapping[str, str] | None = None
-    while True:
-        title = f"Send back {description} from {safe(selected.topic)}"
-        form = ChangeForm(operation, title, fixed_values, now, app.state.newest, offered={"to": selected.to})
-        if form_values is not None:
-            form.refill(form_values, "")
-        if (form_values := await app.push_screen_wait(form)) is None:
-            return
-        dialog = SendBackDialog(
-            app.state,
-            operation.build_change(
-                {**fixed_values, **parse_form(operation, form_values, now, known=fixed_values)}
-            ),
-        )
-        await app.push_screen_wait(dialog)
-        if not dialog.is_refused:
-            return
+    title = f"Send back {description} from {safe(selected.topic)}"
+
+    def create_form() -> ChangeForm:
+        """Create a fresh form for the options."""
+        return ChangeForm(operation, title, fixed_values, now, app.state.newest, offered={"to": selected.to})
+
+    async def build_change(typed: Mapping[str, str]) -> Change:
+        """Build the change from the form's text."""
+        values = parse_form(operation, typed, now, known=fixed_values)
+        change: Change = operation.build_change({**fixed_values, **values})
+        return change
+
+    await run_form_flow(
+        app, create_form, build_change, title=_TITLE, action=_ACTION, make_dialog=SendBackDialog
+    )

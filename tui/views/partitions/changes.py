@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Change
@@ -14,8 +15,10 @@ from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems.notes import safe_replication_factor
 from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.resources.brokers import SelectedBroker
@@ -52,7 +55,8 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
 async def move(app: DialogHost, chosen: Selection) -> None:
     """Open the reassignment form, prefilled from the selection.
 
-    If partitions are selected, the form does not ask for topics.
+    If partitions are selected, the form does not ask for topics. The Reassignments screen opens once the
+    reassignment is running.
     """
 
     async def finish(request: Reassign) -> Change:
@@ -89,7 +93,10 @@ async def move(app: DialogHost, chosen: Selection) -> None:
         ):
             offered["topics"] = safe(found[0])
             title += f": the largest movable topic uses {size(found[1])} on this broker"
-    await show_change_form(app, ReassignOperation(), fixed_values, title, offered=offered, finish=finish)
+    dialog = partial(ChangeDialog, progress_at=Location(ScreenName.MOVES))
+    await show_change_form(
+        app, ReassignOperation(), fixed_values, title, offered=offered, finish=finish, make_dialog=dialog
+    )
 
 
 def largest_movable_topic(snapshot: ClusterSnapshot, broker: int, *, is_full: bool) -> tuple[str, int] | None:

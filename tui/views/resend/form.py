@@ -204,7 +204,7 @@ class ResendForm(FormScreen):
             intro=(target_line(subject, settings.name, settings.environment),),
         )
 
-    def compose(self) -> ComposeResult:
+    def compose_boxes(self) -> ComposeResult:
         placeholders = {
             "partition": f"{self._draft.original.partition} (original), or chosen by the key if edited"
         }

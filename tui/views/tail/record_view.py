@@ -125,7 +125,9 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         """Refresh the status header and the screen tabs, so that cluster problems stay visible while a record
         is open.
         """
-        self._header.show(header_segments(self._state.snapshot, self._state.surroundings()))
+        self._header.show(
+            header_segments(self._state.snapshot, self._state.surroundings(self.app.size.width))
+        )
         self._tabs.update_tabs(
             self._state, {screen.name for screen in NUMBERED}, (Location(ScreenName.TAIL),)
         )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
@@ -34,7 +34,7 @@ from ktui.tui.dialogs.config_help import config_help_text
 from ktui.tui.text.formats import UNKNOWN, duration_ms
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topics import new_topic
-from ktui.widgets.forms.form import FormOutcome, FormScreen
+from ktui.widgets.forms.form import TALL_TERMINAL_ROWS, FormOutcome, FormScreen
 from ktui.widgets.forms.form_fields import FieldSpec
 from ktui.widgets.forms.inputs import LinesInput
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
@@ -61,10 +61,24 @@ class SourceTopic:
 MAX_COMMAND_LENGTH: Final = 120
 """The number of characters of the shell command to preview, about two lines.
 
-The fields need space too, and ctrl+y copies the whole command.
+The fields need space too, and ctrl+y copies the whole command. A tall terminal shows three times as much.
 """
-_TALL_TERMINAL_ROWS: Final = 36
-"""The terminal height from which three times as much of the command is shown."""
+_NUMBER_WIDTH: Final = 10
+_CHOICE_WIDTH: Final = 20
+_LAYOUT: Final[Mapping[str, Mapping[str, Any]]] = {
+    "partitions": {"section": "Partitions and replication", "width": _NUMBER_WIDTH},
+    "replication_factor": {"width": _NUMBER_WIDTH},
+    "min_isr": {"width": _NUMBER_WIDTH},
+    "cleanup": {"section": "Data retention", "width": _CHOICE_WIDTH},
+    "retention": {"width": _CHOICE_WIDTH, "placeholder": _DEFAULT, "hint": "e.g. 7d, 36h or forever"},
+    "configs": {"is_advanced": True},
+    "assignment": {
+        "is_advanced": True,
+        "placeholder": "automatic",
+        "hint": "e.g. 1:2,2:3, instead of partitions and RF",
+    },
+}
+"""The presentation of each field, as arguments for its `FieldSpec`."""
 
 
 class CreateTopicForm(FormScreen):
@@ -98,9 +112,7 @@ class CreateTopicForm(FormScreen):
         self.outcome: ChangeOutcome | None = None
         title = "Create a topic" if like is None else f"Create a topic like {safe(like.topic.name)}"
         title = title if again is None else f"Recreate {safe(again.name)} as an empty topic"
-        intro = TextRun("ctrl+y copies the shell command. ctrl+n completes a config name.", Tone.MUTED)
-        if like is not None and like.overrides is None:
-            intro = TextRun("▲ Could not read the source topic's configs, so none are copied.", Tone.WARN)
+        warning = line(TextRun("▲ Could not read the source topic's configs, so none are copied.", Tone.WARN))
         initial = _InitialValues.choose(
             defaults, _count_up_brokers(state.newest), like, again, len(state.newest.brokers)
         )
@@ -110,8 +122,11 @@ class CreateTopicForm(FormScreen):
             check=lambda values: new_topic.check(values, state.newest),
             submit=self._submit_topic,
             preview=self._command_and_warnings,
-            intro=(line(intro),),
+            intro=(warning,) if like is not None and like.overrides is None else (),
         )
+
+    def on_mount(self) -> None:
+        self.query_one("#box").border_subtitle = "ctrl+y copies the command"
 
     def _build_request(self, values: Mapping[str, str]) -> CreateTopic:
         """Build the topic creation request from the form's values. Raises `ConfigError` or `ValueError` if they
@@ -129,7 +144,7 @@ class CreateTopicForm(FormScreen):
         command = self._shell_command(values)
         if command is None:
             return ""
-        max_length = MAX_COMMAND_LENGTH * (3 if self.app.size.height >= _TALL_TERMINAL_ROWS else 1)
+        max_length = MAX_COMMAND_LENGTH * (3 if self.app.size.height >= TALL_TERMINAL_ROWS else 1)
         if len(command) > max_length:
             command = f"{command[:max_length]}…"
         snapshot = self._state.newest
@@ -253,10 +268,10 @@ def _field_specs(
         ("min_isr", texts["min_isr"] or defaults.min_isr, replicas_origin if texts["min_isr"] else _DEFAULT),
     ):
         if number is None:
-            specs[key] = replace(specs[key], hint="leave empty for the broker default (unknown)")
+            specs[key] = replace(specs[key], hint="empty: broker default (unknown)")
         else:
             specs[key] = replace(specs[key], value=str(number), origin=origin)
-    return tuple(specs.values())
+    return tuple(replace(spec, **_LAYOUT.get(key, {})) for key, spec in specs.items())
 
 
 def _format_retention(retention: str) -> str:

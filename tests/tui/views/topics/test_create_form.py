@@ -1,0 +1,46 @@
+"""The layout of the form that creates a topic."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.tui.views.topics.create_topic import CreateTopicForm
+from tests.tui.builders import small
+from tests.tui.harness import Console, console
+
+TO_ADVANCED = ("tab",) * 6
+
+
+async def open_form(ui: Console, again: CreateTopic | None = None) -> CreateTopicForm:
+    form = CreateTopicForm(ui.app.state, TopicDefaults(1, 1, 1), name="fresh", again=again)
+    await ui.app.push_screen(form)
+    await ui.until(lambda: "ktui topic create fresh" in ui.text)
+    return form
+
+
+@pytest.mark.parametrize("size", [(80, 24), (160, 45)])
+async def test_the_common_fields_fit_in_groups_and_the_rare_ones_are_collapsed(size: tuple[int, int]) -> None:
+    async with console(small(), size=size) as ui:
+        form = await open_form(ui)
+        for heading in ("Partitions and replication ─", "Data retention ─", "▸ Advanced"):
+            assert not ui.lines[ui.lines.index(ui.line_with(heading)) - 1].strip("│ ")
+        assert form.scrolling_part().max_scroll_y == 0
+        assert "Other configs" not in ui.text
+
+
+async def test_a_collapsed_field_keeps_its_value_and_is_expanded_for_its_error() -> None:
+    async with console(small()) as ui:
+        form = await open_form(ui)
+        await ui.press(*TO_ADVANCED, "enter", "x", "shift+tab", "enter")
+        await ui.until(lambda: "other configs (set)" in ui.text)
+        assert form.values()["configs"] == "x"
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "Other configs" in ui.text and "! " in ui.text)
+
+
+async def test_prefilled_configs_are_not_hidden() -> None:
+    async with console(small(), size=(160, 45)) as ui:
+        await open_form(ui, CreateTopic("fresh", 1, 3, {"segment.ms": "60000"}))
+        assert "segment.ms=60000" in ui.line_with("Other configs")

@@ -1,0 +1,37 @@
+"""The theme that was last chosen with `:theme`, stored in the state directory."""
+
+from __future__ import annotations
+
+import logging
+from pathlib import Path
+
+import platformdirs
+
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.text_files import read_text
+
+log = logging.getLogger(__name__)
+
+
+def _path() -> Path:
+    return platformdirs.user_state_path("ktui", appauthor=False) / "theme"
+
+
+def read_saved_theme() -> str | None:
+    """Return the saved name, which may not be a known theme, or None if there is none or it cannot be read."""
+    try:
+        return read_text(_path()).strip()
+    except (OSError, ConfigError):
+        return None
+
+
+def save_theme(name: str) -> bool:
+    """Save the theme's name, and return whether that succeeded."""
+    try:
+        _path().parent.mkdir(parents=True, mode=0o700, exist_ok=True)
+        write_atomically(_path(), f"{name}\n".encode(), sync=False)
+    except OSError as error:
+        log.warning("cannot save the theme: %s", error)
+        return False
+    return True
