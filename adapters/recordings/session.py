@@ -16,6 +16,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError, WrongClusterError
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, NO_INTEREST
 from ktui.adapters.live.connect import LiveCluster, make_cluster
+from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.recordings.derived.group_selection import select_groups
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.recorder import FRAME_INTERVAL_S, Recorder, RecorderProgress
@@ -46,6 +47,11 @@ class RecordingSession:
     def snapshot(self) -> ClusterSnapshot:
         """Return the latest metadata snapshot."""
         return self._cluster.pictures.snapshot()
+
+    @property
+    def problems(self) -> ProblemsSnapshot:
+        """Return the cluster's current problems."""
+        return self._cluster.pictures.picture.problems
 
     @property
     def progress(self) -> RecorderProgress:

@@ -12,9 +12,9 @@ from typing import Final
 from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.support.live import target
-from tests.tools.demo_recording import create_invoices, make, recorded
+from tests.tools.demo_recording import FOLDER, create_invoices, make, recorded
 
 FILE: Final = Path(__file__).parents[1] / "tui" / "zookeeper.ktui"
 HEALTHY_S: Final = 30.0
@@ -31,4 +31,4 @@ async def record(sandbox: Sandbox, admin: AdminClient, path: Path) -> None:
 
 
 if __name__ == "__main__":
-    make(SandboxMode.ZOOKEEPER, FILE, record)
+    make(SandboxSpec(SandboxMode.ZOOKEEPER, FOLDER), FILE, record)

@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import json
+import re
 from collections import Counter
 from pathlib import Path
 
 import pytest
 
 from ktui.adapters import recordings
-from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.recordings.player import Player, problem_keys
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.timeline.kinds import EventKind
-from tests.adapters.recordings.described import described
+from tests.adapters.recordings.payloads import payloads
 
 DEMO = Path(recordings.__file__).with_name("demo.ktui")
 
@@ -71,9 +70,20 @@ def test_there_is_traffic_to_look_at(player: Player) -> None:
     assert rates.per_s(("payments", 0)) is not None
 
 
-def test_it_plays_to_the_pictures_that_the_first_version_showed(player: Player) -> None:
-    """`demo_pictures.json` was written with that version; a recording holds names of its classes and fields."""
-    shown = json.loads((Path(__file__).with_name("demo_pictures.json")).read_text(encoding="utf-8"))
-    for moment, picture in shown.items():
-        player.seek(float(moment))
-        assert json.loads(json.dumps(described(player, partitions))) == picture, moment
+def test_a_group_gets_stuck_and_a_connector_fails_and_both_recover(player: Player) -> None:
+    seen: set[str] = set()
+    while not player.is_at_end:
+        player.play_until(player.at + 1)
+        problems = player.shown.problems()
+        assert problems is not None
+        seen |= {problem.key for problem in problems.counted_problems}
+    assert {"group-stuck:billing", "task-failed:orders-to-warehouse"} <= seen
+    assert problems is not None
+    assert problems.is_healthy
+
+
+def test_it_names_no_path_or_host_of_the_machine_that_recorded_it() -> None:
+    content = b"".join(payload for _, payload in payloads(DEMO))
+    assert set(re.findall(rb'"(/[a-z]+/[a-z]+)', content)) == {b"/var/lib"}
+    assert set(re.findall(rb'"host":"/?([^"]*)"', content)) == {b"127.0.0.1"}
+    assert set(re.findall(rb"\b\d+\.\d+\.\d+\.\d+\b", content)) == {b"127.0.0.1"}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 import click
 
@@ -14,13 +14,6 @@ from ktui.tui.cli.options import ascii_option
 from ktui.tui.cli.param_types import Speed
 from ktui.tui.cli.screens import RECORDED
 
-GREETING: Final = (
-    "Recorded incident: broker 2 dies in 5s, then a controller dies. Broker 3 hangs, then all recover. Keys: "
-    "! next problem, p pause, < > speed, ? help, q quit."
-)
-SCREENS: Final = tuple(name for name in RECORDED if name not in ("groups", "connectors"))
-"""The screens that the demo has data for. Its cluster has no groups or connectors."""
-
 
 @click.command(cls=CliCommand)
 @click.option(
@@ -30,15 +23,15 @@ SCREENS: Final = tuple(name for name in RECORDED if name not in ("groups", "conn
     metavar="FACTOR",
     help="Playback speed, e.g. 8 for eight times as fast.",
 )
-@click.option("--screen", type=click.Choice(SCREENS), help="Start on this screen.")
+@click.option("--screen", type=click.Choice(RECORDED), help="Start on this screen.")
 @click.option("--utc", is_flag=True, help="Show times in UTC (toggle with U).")
 @ascii_option
 @log_options
 def demo(**given: Any) -> int:
     """Replay a sample incident (no cluster needed).
 
-    The incident was recorded on a real cluster, and repeats until you quit. Without a terminal, ktui prints the
-    final cluster status instead.
+    Brokers fail, a consumer group gets stuck and a connector fails. The incident was recorded on a real cluster, and
+    repeats until you quit. Without a terminal, ktui prints the final cluster status instead.
     """
     start_log(given["log_file"], given["log_level"])
     from ktui.adapters import recordings
@@ -46,4 +39,4 @@ def demo(**given: Any) -> int:
     from ktui.tui.cli.recordings.replay import play
 
     path = Path(recordings.__file__).with_name("demo.ktui")
-    return play(Recording(path), given, is_demo=True, greeting=GREETING)
+    return play(Recording(path), given, is_demo=True)

@@ -128,7 +128,7 @@ def play(
         player.seek(tape.ends_at - before_end_s, with_past=False)
     else:
         player.go_to_first_broker()
-    return _run_replay_console(player, given, loops=is_demo, greeting=greeting)
+    return _run_replay_console(player, given, is_demo=is_demo, greeting=greeting)
 
 
 def seek_before_first_problem(player: Player) -> None:
@@ -214,7 +214,7 @@ def _seek_to_start(
     return out_of_range_message(at, playing, times)
 
 
-def _run_replay_console(player: Player, given: dict[str, Any], *, loops: bool, greeting: str) -> int:
+def _run_replay_console(player: Player, given: dict[str, Any], *, is_demo: bool, greeting: str) -> int:
     """Run the console on the player until the user quits, then exit the process."""
     from ktui.tui.cli.console import exit_console
     from ktui.tui.profiles.config import read_config
@@ -237,7 +237,7 @@ def _run_replay_console(player: Player, given: dict[str, Any], *, loops: bool, g
             player,
             speed=given.get("speed", 1.0),
             is_running=is_running,
-            loops=loops,
+            loops=is_demo,
             greeting=range_note or greeting,
         )
         topic = given.get("topic")
@@ -249,6 +249,7 @@ def _run_replay_console(player: Player, given: dict[str, Any], *, loops: bool, g
             uses_utc=times.is_utc,
             keymap=config.keymap,
             look=resolve_appearance(config),
+            is_demo=is_demo,
         )
         app = KtuiApp(feed, settings, player=feed)
     app.run()

@@ -1,0 +1,77 @@
+"""The line in `ktui demo` that suggests what to press next."""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from ktui.adapters.problems.model import ProblemKind
+from ktui.tui.actions.page_stack import PageStack, ScreenName
+from ktui.tui.console.state import ConsoleState
+from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
+
+
+class _Tip(NamedTuple):
+    """What has happened, the screen that shows it, and what the user will find there and behind its first row."""
+
+    news: str
+    screen: str
+    purpose: str
+    details: str
+
+
+_OFFLINE: Final = _Tip("Partitions are offline.", ScreenName.PROBLEMS, "to see the impact", "for details")
+_OTHER: Final = _Tip("The cluster has a problem.", ScreenName.PROBLEMS, "to see the impact", "for details")
+_RECOVERED: Final = _Tip(
+    "Everything has recovered.", ScreenName.EVENTS, "to see what happened", "to expand an event"
+)
+_TIPS: Final = {
+    ProblemKind.TASK_FAILED: _Tip(
+        "A connector has failed.", ScreenName.CONNECTORS, "to see why", "for its stack trace"
+    ),
+    ProblemKind.GROUP_STUCK: _Tip(
+        "A consumer group is stuck.", ScreenName.GROUPS, "to see its lag", "for its partitions"
+    ),
+    ProblemKind.BROKER_MISSING: _OTHER._replace(news="A broker is down."),
+    ProblemKind.BROKER_FENCED: _OTHER._replace(news="A broker is down."),
+}
+"""The tip for each kind of problem, latest in the recording first."""
+
+
+def demo_hint(state: ConsoleState, pages: PageStack) -> tuple[StatusSegment, ...]:
+    """Return the hint for the current point in the recording and the current screen."""
+    is_paused = state.player is not None and not state.player.playing.is_running
+    aside = _press(state.key("pause"), "resumes") if is_paused else ()
+    return (
+        StatusSegment((TextRun(" DEMO ", Tone.BADGE_BLUE),), rank=2),
+        StatusSegment(_advice(state, pages)),
+        StatusSegment(aside, rank=1, grow_right=True),
+    )
+
+
+def _advice(state: ConsoleState, pages: PageStack) -> Line:
+    """Say what has happened and which key shows more."""
+    if pages.can_go_back:
+        return line("Press ", *_press("esc", "to go back, or "), *_press(state.key("help"), "for help."))
+    tip = _choose_tip(state)
+    if tip is None:
+        return line("A recorded incident is about to begin. Press ", *_press(state.key("help"), "for help."))
+    key, purpose = (
+        ("enter", tip.details) if pages.here.screen == tip.screen else (state.key(tip.screen), tip.purpose)
+    )
+    return line(f"{tip.news} Press ", *_press(key, f"{purpose}."))
+
+
+def _choose_tip(state: ConsoleState) -> _Tip | None:
+    """Return the tip for the latest step of the incident, or None before it begins."""
+    problems = state.problems.counted_problems
+    if not problems:
+        return _RECOVERED if any(group.healed_at is not None for group in state.timeline) else None
+    if any(problem.effect.offline for problem in problems):
+        return _OFFLINE
+    kinds = {problem.kind for problem in problems}
+    return next((tip for kind, tip in _TIPS.items() if kind in kinds), _OTHER)
+
+
+def _press(key: str, purpose: str) -> Line:
+    return line(TextRun(key, Tone.KEY), f" {purpose}")
