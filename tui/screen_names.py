@@ -22,6 +22,7 @@ class ScreenName(StrEnum):
     CHART = "chart"
     MOVES = "moves"
     BROKER_SETTINGS = "broker-settings"
+    LOG_LEVELS = "log-levels"
     MAY_STOP = "may-stop"
     GROUP = "group"
     WHY = "why"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import copy
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import field, replace
 from pathlib import Path
@@ -73,13 +74,18 @@ class ChangeExecutor:
         snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
         on_done: Callable[[Change], None] = lambda change: None,
         verify_cluster: Callable[[], Awaitable[None]] | None = None,
+        around_send: Callable[
+            [ChangePlan], contextlib.AbstractAsyncContextManager[object]
+        ] = contextlib.nullcontext,
     ) -> None:
         """Create the executor.
 
         `principal` is the authenticated principal, for the audit log. `lock` is shared with the code that
         unlocks it. `on_done` is called for each change that the cluster accepted. `verify_cluster` raises
-        `WrongClusterError` if one of the cluster's addresses leads to another cluster.
+        `WrongClusterError` if one of the cluster's addresses leads to another cluster. `around_send` returns a
+        context manager that is active while a change that has passed the guards is sent.
         """
+        self._around_send = around_send
         self._verify_cluster = verify_cluster
         self._on_done = on_done
         self.snapshot = snapshot
@@ -205,6 +211,19 @@ class ChangeExecutor:
                 error if str(error).startswith(undone) else with_message(error, f"{undone}: {error}")
             ) from error
 
+    async def revert(self, applied: ChangePlan, change: Change) -> ChangeOutcome:
+        """Plan and apply the change that ends a temporary change. Raises the same errors as `plan` and `apply`.
+
+        The user confirmed both changes together, so the lock does not apply, even if it has closed since. All other
+        guards do, and the cluster must still be the one that `applied` was planned for.
+        """
+        unlocked = copy.copy(self)
+        unlocked._guard = replace(self._guard, lock=WriteLock(is_locked=False))
+        plan = await unlocked.plan(change)
+        return await unlocked.apply(
+            replace(plan, cluster_id=applied.cluster_id), typed=plan.confirmation.expected
+        )
+
     async def _apply(
         self, plan: ChangePlan, typed: str | None, report: ReportProgress | None
     ) -> ChangeOutcome:
@@ -225,7 +244,8 @@ class ChangeExecutor:
             await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
             raise
         try:
-            outcome, audit_note = await self._send_and_audit(plan, intent, notify)
+            async with self._around_send(plan):
+                outcome, audit_note = await self._send_and_audit(plan, intent, notify)
         except UnknownOutcomeError:
             raise
         except AdapterError:

@@ -35,6 +35,7 @@ class GuardName(StrEnum):
     NAME = "name-not-confirmed"
     SAVE = "definition-not-saved"
     AUDIT = "no-audit"
+    OUTDATED = "plan-outdated"
 
 
 @frozen

@@ -27,6 +27,7 @@ from ktui.adapters.changes.operations.delete_topics import DeleteTopicsOperation
 from ktui.adapters.changes.operations.delete_user import DeleteUserOperation
 from ktui.adapters.changes.operations.edit_connector import EditConnectorOperation
 from ktui.adapters.changes.operations.elect_leaders import ElectLeadersOperation
+from ktui.adapters.changes.operations.elect_unclean import ElectUncleanOperation
 from ktui.adapters.changes.operations.pause_connector import PauseConnectorOperation
 from ktui.adapters.changes.operations.produce import ProduceOperation
 from ktui.adapters.changes.operations.reassign import ReassignOperation
@@ -38,6 +39,7 @@ from ktui.adapters.changes.operations.resume_connector import ResumeConnectorOpe
 from ktui.adapters.changes.operations.send_back import SendBackOperation
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
 from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsetsOperation
+from ktui.adapters.changes.operations.set_log_level import SetLogLevelOperation
 from ktui.adapters.changes.operations.set_quota import SetQuotaOperation
 from ktui.adapters.changes.operations.set_user import SetUserOperation
 from ktui.adapters.changes.operations.stop_connector import StopConnectorOperation
@@ -54,10 +56,12 @@ OPERATIONS: Final[tuple[Operation[Any], ...]] = (
     AlterConfigsOperation(),
     DeleteRecordsOperation(),
     ElectLeadersOperation(),
+    ElectUncleanOperation(),
     ReassignOperation(),
     CancelReassignmentOperation(),
     ClearThrottleOperation(),
     UnregisterBrokerOperation(),
+    SetLogLevelOperation(),
     ResetOffsetsOperation(),
     DeleteGroupOperation(),
     DeleteGroupsOperation(),

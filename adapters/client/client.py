@@ -17,7 +17,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
 from ktui.adapters.client.requests.last_write import max_timestamps
-from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.requests.list_offsets import list_offsets, replica_end_offsets
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
@@ -186,6 +186,13 @@ class KafkaClient:
         None means that no record on the leader's disk has a timestamp. Tiered storage may still hold records.
         """
         return await self.on_leaders(ApiKey.LIST_OFFSETS, partitions, max_timestamps, leaders)
+
+    async def replica_end_offsets(
+        self, broker: int, topic: str, indexes: Sequence[int]
+    ) -> dict[int, int | RequestError]:
+        """Return the log end offsets of one broker's own replicas, even if the partitions have no leader."""
+        send = partial(replica_end_offsets, topic=topic, indexes=indexes)
+        return await self.on_broker(ApiKey.LIST_OFFSETS, broker, send)
 
     async def on_leaders(
         self,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
+from contextlib import AbstractAsyncContextManager, nullcontext, suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Generic, TypeVar, cast
@@ -29,6 +29,8 @@ from ktui.aliases import method_aliases
 if TYPE_CHECKING:
     from ktui.adapters.changes.change import Change
     from ktui.adapters.changes.executor import ChangeExecutor
+    from ktui.adapters.changes.log_level_timers import LogLevelTimers
+    from ktui.adapters.changes.plan import ChangePlan
     from ktui.adapters.connectors.model import Connector
     from ktui.adapters.connectors.poller import ConnectorPollerGroup
     from ktui.adapters.connectors.state_times import InstanceId
@@ -90,7 +92,23 @@ class LiveCluster(Generic[Maker]):
             snapshot=self.pictures.snapshot,
             on_done=self._on_change_applied,
             verify_cluster=self._verify_addresses,
+            around_send=self._track_change,
         )
+
+    @cached_property
+    def log_level_timers(self) -> LogLevelTimers:
+        """Return the timers that restore temporary log levels."""
+        from ktui.adapters.changes.log_level_timers import LogLevelTimers
+
+        return LogLevelTimers(self.operator)
+
+    def _track_change(self, plan: ChangePlan) -> AbstractAsyncContextManager[None]:
+        """Return the context in which a change is sent. For a log level, it starts or stops the logger's timer."""
+        from ktui.adapters.changes.operations.set_log_level import SetLogLevel
+
+        if isinstance(plan.change, SetLogLevel):
+            return self.log_level_timers.tracking(plan, plan.change)
+        return nullcontext()
 
     async def _verify_addresses(self) -> None:
         """Raise WrongClusterError if any address leads to another cluster, where a change could be partly planned or
@@ -240,7 +258,9 @@ class LiveCluster(Generic[Maker]):
         return self.poll.period_s()
 
     async def close(self) -> None:
-        """Close every connection. This takes well under a second, even if a connection hangs."""
+        """Restore temporary log levels and close every connection. Closing takes well under a second."""
+        if "log_level_timers" in vars(self):
+            await self.log_level_timers.finish()
         await self.pool.close()
         if self.controllers is not self.pool:
             await self.controllers.close()

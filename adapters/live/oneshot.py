@@ -22,6 +22,7 @@ from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.executor import ChangeExecutor
+    from ktui.adapters.changes.log_level_timers import LogLevelTimers
     from ktui.adapters.timeline.timeline import Timeline
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
@@ -66,6 +67,10 @@ class OpenCluster:
     @property
     def operator(self) -> ChangeExecutor:
         return self._cluster.operator
+
+    @property
+    def log_level_timers(self) -> LogLevelTimers:
+        return self._cluster.log_level_timers
 
     async def snapshot(self) -> ClusterSnapshot:
         """Return the latest snapshot, once every poller has succeeded or failed.

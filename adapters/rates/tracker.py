@@ -10,6 +10,7 @@ from typing import Final
 from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.activity import TopicActivity
+from ktui.adapters.rates.last_offsets import LastEndOffsets
 from ktui.adapters.rates.smoothing import SmoothedRate
 from ktui.aliases import method_aliases
 
@@ -64,6 +65,7 @@ class TopicRateTracker:
         self.table = b""
         self._leaders: list[int] = []
         self._offsets = array("q")
+        """The end offset of each partition, or a negative number if it is unknown. See `_retire_offset`."""
         self._epochs = array("i")
         self.rates = array("d")
         """The records per second of each partition, measured between its last two samples."""
@@ -126,12 +128,34 @@ class TopicRateTracker:
     def _set_has_leader(self, index: int, has_leader: bool) -> None:
         """Update a partition's sampling state when it loses or regains a leader."""
         if not has_leader:
-            self._offsets[index] = UNKNOWN
+            self._retire_offset(index)
             self.rates[index] = 0.0
             self.stamps[index] = inf
         elif self.stamps[index] == inf:
+            self._offsets[index] = UNKNOWN  # The new leader may have a shorter log.
             self.rates[index] = nan
             self.stamps[index] = NEVER
+
+    def _retire_offset(self, index: int) -> None:
+        """Stop measuring rates against a partition's offset, but keep the offset for `last_end_offsets`.
+
+        It is stored as a number below `UNKNOWN`, so that an outage costs no memory.
+        """
+        if self._offsets[index] >= 0:
+            self._offsets[index] = UNKNOWN - 1 - self._offsets[index]
+
+    def last_end_offsets(self) -> LastEndOffsets:
+        """Return the last sampled end offset of each partition, including the partitions that are offline."""
+        samples = {
+            index: (stored if stored >= 0 else UNKNOWN - 1 - stored, self._epochs[index])
+            for index, stored in enumerate(self._offsets)
+            if stored != UNKNOWN
+        }
+        return LastEndOffsets(self.id, samples)
+
+    @property
+    def has_offline_partition(self) -> bool:
+        return inf in self.stamps
 
     def record_offsets(self, indexes: Sequence[int], offsets: Sequence[int], at: float) -> None:
         """Record end offsets sampled at time `at`, and compute the partitions' rates.
@@ -184,7 +208,7 @@ class TopicRateTracker:
         """Mark these partitions as not sampled. Records written in the meantime count towards no rate."""
         for index in indexes:
             if index < len(self._offsets) and self.stamps[index] != inf:
-                self._offsets[index] = UNKNOWN
+                self._retire_offset(index)
                 self.rates[index] = nan
         self.covers_from = None
 

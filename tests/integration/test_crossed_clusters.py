@@ -67,6 +67,8 @@ CHANGES: Final = {
     "reassign": "partition reassign --move orders:0=1 --execute",
     "cancel-reassignment": "partition cancel orders:0",
     "clear-throttle": "partition reassignments --clear-throttle",
+    "elect-unclean": "partition elect --unclean orders --execute --confirm orders",
+    "set-log-level": "broker log-level 1 root WARN",
     "unregister-broker": "broker unregister 9 --confirm 9",
     "reset-offsets": "group reset billing --to-earliest --execute",
     "delete-group": "group delete billing --confirm billing",

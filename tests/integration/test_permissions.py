@@ -121,6 +121,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "disk usage, failed log directories": sizes_are_told,
     "partition reassignments": not_a_fault("reassignments"),
     "broker configs": seen_in("log.retention", "config", "get", "--broker", "1", "--all"),
+    "broker log levels": seen_in("root", "broker", "log-level", "1"),
     "consumer groups": seen_in(GROUP, "group", "list"),
     "a group's members and lag": seen_in(TOPIC, "group", "describe", GROUP),
     "the causes of consumer lag": seen_in("The group is not lagging", "group", "why", GROUP),
@@ -220,6 +221,7 @@ CHANGED: Final = [
     not in {
         "delete-topics", "alter-configs", "cancel-reassignment", "clear-throttle", "unregister-broker",
         "delete-group-offsets", "delete-acls", "delete-user", "delete-quota", "elect-leaders", "delete-groups",
+        "elect-unclean", "set-log-level",
     }
 ]  # fmt: skip
 """Those left out have the rights of another row, or need something under way."""

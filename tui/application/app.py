@@ -469,7 +469,10 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     @on(Say)
     def _handle_notification(self, event: Say) -> None:
         """Show the notification carried by the event."""
-        self.say(event.sentence)
+        if event.needs_attention:
+            self.refuse(event.sentence, was_made=True)
+        else:
+            self.say(event.sentence)
 
     @on(TaskFailed)
     def _handle_task_failed(self, event: TaskFailed) -> None:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.exits import exit_process, report_internal_error
+from ktui.tui.cli.exits import report_internal_error
 from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, target_from_options
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, RunCommand, UseProfile, UseTarget
 from ktui.tui.profiles.config import Config, read_config
@@ -63,7 +63,7 @@ def _run_picker(
     if app.failure is not None:
         terminal.leave(report_internal_error(app.failure))
     if choice is None:
-        exit_process(app.return_code or 0)
+        terminal.leave(app.return_code or 0)
     return choice
 
 

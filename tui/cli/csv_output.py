@@ -17,12 +17,17 @@ def csv_option(command: Callable[..., R]) -> Callable[..., R]:
 
     @wraps(command)
     def with_one_format(**given: Any) -> R:
-        if given["as_csv"] and given["as_json"]:
-            raise click.UsageError("Specify either --json or --csv, not both.")
+        require_one_format(given)
         return command(**given)
 
     option = click.option("--csv", "as_csv", is_flag=True, help="Print the table as CSV, with exact values.")
     return option(with_one_format)
+
+
+def require_one_format(given: Mapping[str, Any]) -> None:
+    """Raise UsageError if the parsed options include both `--json` and `--csv`."""
+    if given["as_csv"] and given["as_json"]:
+        raise click.UsageError("Specify either --json or --csv, not both.")
 
 
 def print_csv(columns: Sequence[str], documents: Iterable[Mapping[str, Any]]) -> None:

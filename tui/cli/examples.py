@@ -93,6 +93,9 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "partition elect": (
         "ktui partition elect --all-topic-partitions -p dev",
         "ktui partition elect orders:0,3 -p dev",
+        "# Preview what an unclean election would lose, then run it",
+        "ktui partition elect --unclean orders:0 -p dev",
+        "ktui partition elect --unclean orders:0 --execute --confirm orders -p dev",
     ),
     "partition reassign": (
         "# Preview raising the replication factor to 3",
@@ -115,6 +118,10 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "# In a rolling restart, wait until the next broker is safe to stop",
         "ktui broker safe-to-stop 3 --wait 30m -p prod",
         "ktui broker safe-to-stop --rack eu-west-1a -p prod",
+    ),
+    "broker log-level": (
+        "ktui broker log-level 1 replica -p prod",
+        "ktui broker log-level 1 kafka.server.ReplicaManager DEBUG --for 10m -p dev",
     ),
     "broker unregister": ("ktui broker unregister 4 -p dev",),
     "config get": (

@@ -65,10 +65,10 @@ def _config_pairs(text: str) -> list[_Token]:
 
 
 def _election_type(kind: str) -> list[_Token]:
-    """Accept the election type that the command performs by default."""
-    if kind.lower() != "preferred":
-        raise ValueError("only 'preferred' is accepted")
-    return []
+    """Translate the election type. A preferred election is the default."""
+    if kind.lower() not in ("preferred", "unclean"):
+        raise ValueError("expected 'preferred' or 'unclean'")
+    return [_Token("--unclean")] if kind.lower() == "unclean" else []
 
 
 def _renamed(flag: str) -> _Rule:

@@ -49,8 +49,8 @@ _SECTIONS: Final = {
     "Manage": {
         "topic": ("topics.commands", "List, describe, create, alter and delete topics"),
         "group": ("groups.commands", "Inspect consumer groups, diagnose lag and reset offsets"),
-        "partition": ("partitions.commands", "Reassign partitions and elect preferred leaders"),
-        "broker": ("brokers.commands", "Check if brokers are safe to stop, or unregister a broker"),
+        "partition": ("partitions.commands", "Reassign partitions and elect leaders"),
+        "broker": ("brokers.commands", "Check if brokers are safe to stop, and set log levels"),
         "config": ("settings.commands", "Get, set and delete topic and broker configs"),
         "connector": ("connectors.commands", "Manage Kafka Connect connectors"),
         "schema": ("schemas.commands", "Manage Schema Registry subjects and compatibility"),

@@ -6,7 +6,7 @@ Each module exports a `ResourceType` as `RESOURCE_TYPE`. `users.py` is a short e
 from typing import Final
 
 FILES: Final = (
-    "cluster", "topics", "partitions", "brokers", "records", "groups", "acls", "users", "quotas", "connectors",
-    "schemas", "dead_letters",
+    "cluster", "topics", "partitions", "brokers", "loggers", "records", "groups", "acls", "users", "quotas",
+    "connectors", "schemas", "dead_letters",
 )  # fmt: skip
 """The modules that define resource types, in the order that the help lists their commands."""

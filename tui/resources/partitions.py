@@ -2,16 +2,24 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
-from ktui.tui.resources.topics import TOPICS_FILTER
+from ktui.tui.resources.topics import TOPIC, TOPICS_FILTER
 
 if TYPE_CHECKING:
+    from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.tui.actions.required_permissions import DataAccess
+
+
+def offline_commands(snapshot: ClusterSnapshot, topic: str | None = None) -> frozenset[str]:
+    """Return the names of the commands to offer while the topic, or else the cluster, has an offline partition."""
+    scope = snapshot.topics if topic is None else snapshot.topics.get(topic)
+    return frozenset({"elect-unclean"} if scope is not None and scope.health.offline else ())
 
 
 def _read_access() -> tuple[DataAccess, ...]:
@@ -47,6 +55,11 @@ RESOURCE_TYPE: Final = ResourceType(
                 where=_SELECT,
                 keywords="leader election, preferred leader election, preferred replica election, ple, "
                 "rebalance leaders, balance leadership, leader imbalance, change leader, rebalance partition leaders"),
+        Command("elect-unclean", "O", "unclean election", "elect an out-of-sync replica, losing data",
+                HelpGroup.CHANGING, words=("elect-unclean",), argument=replace(TOPIC, value="[TOPIC]", needed=""),
+                operation="elect-unclean", opens="views.partitions.unclean.elect", is_local=True,
+                where=CommandLocation("partitions", "Select an offline partition"),
+                keywords="unclean leader election, force leader, recover offline partition"),
         Command("move", "M", "reassign", "move replicas or change replication factor", HelpGroup.CHANGING,
                 words=("reassign", "move"), operation="reassign", opens="views.partitions.changes.move",
                 is_local=True, where=_SELECT,

@@ -39,6 +39,7 @@ _FEW_COLOURS: Final = (
 )
 THREAD_SWITCH_INTERVAL_S: Final = 0.001
 _FEED_STOP_TIMEOUT_S: Final = 1.0
+_WRITE_TIMEOUT_S: Final = 1.0
 EXIT_DEADLINE_S: Final = 3.0
 """The time after which a process that is shutting down is forced to exit."""
 _RESTORE: Final = b"\x1b[?1000l\x1b[?1003l\x1b[?1015l\x1b[?1006l\x1b[?2004l\x1b[?1004l\x1b[?1049l\x1b[?25h"
@@ -155,6 +156,18 @@ def restore_screen() -> None:
         os.set_blocking(2, True)
 
 
+def write_line(text: str) -> None:
+    """Write a line to standard error on the way out, without waiting long for a stalled or lost terminal."""
+
+    def write() -> None:
+        with contextlib.suppress(OSError):
+            os.write(2, f"{text}\n".encode(errors="replace"))
+
+    writing = threading.Thread(target=write, name="ktui-write", daemon=True)
+    writing.start()
+    writing.join(_WRITE_TIMEOUT_S)
+
+
 def exit_now(code: int) -> NoReturn:
     """Restore the terminal, if it is still there, and end the process."""
     if not is_lost():
@@ -167,7 +180,8 @@ def leave(code: int, feed: Stoppable | None = None) -> NoReturn:
     """Stop the feed, flush output and end the process within about a second, even if other threads hang.
 
     The screen has been restored by then, and a stuck DNS lookup or a stopped broker must not keep the process
-    alive. Only an outstanding response from a ZooKeeper-mode broker is awaited a little longer.
+    alive. Only the exit hooks take longer: they await an outstanding response from a ZooKeeper-mode broker, and
+    restore temporary log levels.
     """
     if feed is not None:
         stopping = threading.Thread(

@@ -13,7 +13,8 @@ KeyEntry = tuple[str, str]
 NO_PRIORITY_KEYS: Final[Mapping[str, str]] = {}
 
 _COMMAND_ORDER: Final = (
-    "next-problem", "step", "open", "follow", "next-tab", "why-here", "filter", "from", "leaders-only", "out-of-sync",
+    "next-problem", "step", "open", "elect-unclean",
+    "follow", "next-tab", "why-here", "filter", "from", "leaders-only", "out-of-sync",
     "tail-here", "sort", "create", "delete", "edit-config", "produce", "cancel-move", "clear-throttle", "elect", "move",
     "chart", "shorter", "longer", "history", "connected", "describe", "add-partitions", "problems-only",
     "all-partitions", "schema-here", "mark", "unmark", "internal", "export", "copy", "pause", "mark-all",

@@ -20,10 +20,11 @@ class OffersChanged(Message):
 
 
 class Say(Message):
-    """A request to show a transient notification to the user."""
+    """A request to show a notification to the user. It is transient unless it `needs_attention`."""
 
-    def __init__(self, sentence: str) -> None:
+    def __init__(self, sentence: str, *, needs_attention: bool = False) -> None:
         super().__init__()
+        self.needs_attention = needs_attention
         self.sentence = sentence
 
 

@@ -202,9 +202,13 @@ async def _unelected_partitions(
 def _out_of_sync_message(candidates: Mapping[tuple[str, int], Partition]) -> str:
     """Return an error message saying that the first partition's preferred leader is not in sync."""
     (topic, index), row = next(iter(candidates.items()))
+    last_resort = (
+        " The partition is offline. If no in-sync replica can come back, consider an unclean election "
+        "(--unclean, or :elect-unclean in the console)."
+    )
     return (
         f"No leader was changed: the preferred leader of {topic}-{index}, broker {row.replicas[0]}, "
-        "is not in sync."
+        f"is not in sync.{last_resort if row.leader < 0 else ''}"
     )
 
 

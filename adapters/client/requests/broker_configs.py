@@ -37,12 +37,13 @@ async def describe_broker_config_entries(
     *,
     synonyms: bool = False,
     documented: bool = False,
+    kind: ConfigResourceType = ConfigResourceType.BROKER,
 ) -> Sequence[Any]:
     """Return a broker's raw DescribeConfigs entries. Raises AuthorizationError without DescribeConfigs on Cluster."""
     request = {
         "resources": [
             {
-                "resource_type": ConfigResourceType.BROKER,
+                "resource_type": kind,
                 "resource_name": "" if broker_id is None else str(broker_id),
                 "configuration_keys": None if keys is None else tuple(keys),
             }

@@ -15,6 +15,8 @@ from ktui.adapters.common.errors import RequestError
 
 _NO_REPLICA: Final = -1
 """The replica ID of consumers. A broker's ID would get a different response."""
+_DEBUGGING_REPLICA: Final = -2
+"""The replica ID for which any replica responds from its own log, even if the partition has no leader."""
 _READ_UNCOMMITTED: Final = 0
 _READ_COMMITTED: Final = 1
 _REMOTE_TIMEOUT: Final = timedelta(seconds=10)
@@ -33,6 +35,7 @@ async def list_offsets(
     at: OffsetSpec | int,
     *,
     reads_committed: bool = False,
+    replica_id: int = _NO_REPLICA,
 ) -> dict[str, dict[int, int | RequestError]]:
     """Return an offset or an error by topic and partition index. Partitions that this broker does not lead fail.
 
@@ -40,7 +43,7 @@ async def list_offsets(
     `reads_committed`, the latest offset is the last stable offset.
     """
     request = {
-        "replica_id": _NO_REPLICA,
+        "replica_id": replica_id,
         "isolation_level": _READ_COMMITTED if reads_committed else _READ_UNCOMMITTED,
         "topics": [
             {"name": name, "partitions": [{"partition_index": i, "timestamp": int(at)} for i in indexes]}
@@ -58,6 +61,17 @@ async def list_offsets(
         }
         for topic in response.topics
     }
+
+
+async def replica_end_offsets(
+    link: Link, topic: str, indexes: Sequence[int]
+) -> dict[int, int | RequestError]:
+    """Return the log end offset of each of this broker's replicas, or an error. The broker need not be the leader."""
+    results: dict[int, int | RequestError] = {}
+    for piece in chunk_partitions({topic: indexes}, _PARTITIONS_PER_REQUEST):
+        response = await list_offsets(link, dict(piece), OffsetSpec.LATEST, replica_id=_DEBUGGING_REPLICA)
+        results |= response.get(topic, {})
+    return results
 
 
 async def local_partitions(link: Link, topic: str, offsets: Mapping[int, int]) -> set[int]:

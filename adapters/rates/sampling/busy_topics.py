@@ -85,13 +85,18 @@ class BusyTopics:
         self.is_changed = True
 
     def drop_idle(self, clock: float) -> list[TopicRateTracker]:
-        """Remove and return the trackers of topics that are not visible and have had no recent traffic."""
+        """Remove and return the trackers of topics that are not visible and have had no recent traffic.
+
+        A topic with an offline partition stays, because its last end offset shows what an unclean election loses.
+        """
         if self.is_small:
             return []
         idle = [
             track
             for track in self.tracks.values()
-            if clock - track.moved_at > IDLE_S and track.name not in self.visible
+            if clock - track.moved_at > IDLE_S
+            and track.name not in self.visible
+            and not track.has_offline_partition
         ]
         for track in idle:
             del self.tracks[track.name]

@@ -14,6 +14,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import Steps, run_steps
 from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.rates.last_offsets import LastEndOffsets
 from ktui.adapters.rates.meter import TrafficMeter
 from ktui.adapters.rates.sampling.busy_topics import BusyTopics
 from ktui.adapters.rates.sampling.leader_batch import STALE_LEADER, LeaderBatch, build_leader_batches
@@ -93,6 +94,11 @@ class RatesPoller(Poller):
         first.
         """
         self._pinned = tuple(topics)
+
+    def last_end_offsets(self, topic: str) -> LastEndOffsets | None:
+        """Return the last end offsets that were sampled for a topic, or None if it is not sampled every tick."""
+        track = self.hot.tracks.get(topic)
+        return None if track is None else track.last_end_offsets()
 
     def period_s(self) -> float:
         """Return the tick interval: one second, or longer at a slower pace."""

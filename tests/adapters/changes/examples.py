@@ -27,6 +27,7 @@ from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.operations.delete_user import DeleteUser
 from ktui.adapters.changes.operations.edit_connector import EditConnector
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
+from ktui.adapters.changes.operations.elect_unclean import ElectUnclean
 from ktui.adapters.changes.operations.pause_connector import PauseConnector
 from ktui.adapters.changes.operations.produce import Produce
 from ktui.adapters.changes.operations.reassign import Reassign
@@ -36,6 +37,7 @@ from ktui.adapters.changes.operations.restart_connector import RestartConnector
 from ktui.adapters.changes.operations.resume_connector import ResumeConnector
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
 from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
+from ktui.adapters.changes.operations.set_log_level import SetLogLevel
 from ktui.adapters.changes.operations.set_quota import SetQuota
 from ktui.adapters.changes.operations.set_user import SetUser
 from ktui.adapters.changes.operations.stop_connector import StopConnector
@@ -51,6 +53,7 @@ from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
 from tests.adapters.changes.little_groups import READ, with_groups
+from tests.adapters.changes.little_incidents import LittleLoggers, with_offline_orders
 from tests.adapters.changes.little_letters import DLQ, with_letters
 from tests.adapters.changes.little_quotas import LittleQuotas
 from tests.adapters.changes.little_users import NEW, with_users
@@ -86,6 +89,14 @@ def _two_groups(admin: FakeAdmin) -> None:
 
 def _groups(admin: FakeAdmin) -> None:
     with_groups(admin)
+
+
+def _offline(admin: FakeAdmin) -> None:
+    with_offline_orders(admin)
+
+
+def _loggers(admin: FakeAdmin) -> None:
+    LittleLoggers(admin)
 
 
 def _quotas(admin: FakeAdmin) -> None:
@@ -153,6 +164,8 @@ EXAMPLES: dict[str, Example] = {
     "alter-configs": Example(_of_topics("orders", "others"), internal=_of_topics("orders", INTERNAL)),
     "delete-records": Example(DeleteRecords("orders", 5), internal=DeleteRecords(INTERNAL, 5)),
     "elect-leaders": Example(ElectLeaders({"orders": (0,)}), _moving, ElectLeaders({INTERNAL: (0,)})),
+    "elect-unclean": Example(ElectUnclean("orders"), _offline, ElectUnclean("__transaction_state")),
+    "set-log-level": Example(SetLogLevel(1, "kafka.log", "DEBUG"), _loggers),
     "reassign": Example(Reassign({("orders", 0): (2, 3)}), internal=Reassign({(INTERNAL, 0): (2, 3)})),
     "cancel-reassignment": Example(
         CancelReassignment({"orders": (0,)}), _moving, CancelReassignment({INTERNAL: (0,)})

@@ -198,7 +198,9 @@ class LittleCluster:
             if not fault["error_code"] and self.admin.takes_effect:
                 seen = self.admin.topics[one.topic]
                 rows = tuple(
-                    replace(p, leader=p.replicas[0]) if p.index in one.partitions else p
+                    replace(p, leader=next(b for b in p.replicas if b in self.admin.brokers))
+                    if p.index in one.partitions
+                    else p
                     for p in seen.partitions
                 )
                 self.admin.topics[one.topic] = replace(seen, partitions=rows)

@@ -141,3 +141,14 @@ def test_offsets_between_samples() -> None:
     made.record_offsets((0,), (20,), 2)
     assert made.offset_at(0, 2.5) == 25
     assert made.offset_at(1, 2.5) is None
+
+
+def test_the_last_end_offset_is_kept_only_while_the_partition_is_offline() -> None:
+    one = track(1, 2)
+    one.record_epochs((0, 1), (7, 7))
+    one.record_offsets((0, 1), (40, 0), 1.0)
+    one.fail((0, 1))
+    one.update_metadata(topic(leaders=(-1, -1)))
+    assert one.last_end_offsets().samples == {0: (40, 7), 1: (0, 7)}
+    one.update_metadata(topic(leaders=(3, -1)))
+    assert one.last_end_offsets().samples == {1: (0, 7)}

@@ -86,7 +86,7 @@ async def visit_every_screen(address: str, broker: int, expected: Mapping[str, s
     """
     subjects: dict[str, str | int] = dict.fromkeys(("topic", "tail", "chart", "dlq"), "orders")
     subjects |= dict.fromkeys(("group", "why", "group-history"), GROUP)
-    subjects |= {"broker": broker, "broker-settings": broker, "may-stop": str(broker)}
+    subjects |= {"broker": broker, "broker-settings": broker, "log-levels": broker, "may-stop": str(broker)}
     subjects["connector"] = "sink"
     feed: Any = Feed(target(address))
     app = KtuiApp(feed, ConsoleSettings(name="compatible"))

@@ -1,4 +1,4 @@
-"""The `ktui broker` commands, which check whether brokers are safe to stop and unregister decommissioned brokers."""
+"""The `ktui broker` commands, which check whether brokers are safe to stop, set log levels and unregister brokers."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.csv_output import require_one_format
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
@@ -15,7 +16,7 @@ from ktui.tui.cli.repeated_options import StrictCommand
 
 @click.group(cls=CommandGroup)
 def broker() -> None:
-    """Check if brokers are safe to stop, or unregister a broker."""
+    """Check if brokers are safe to stop, and set log levels."""
 
 
 unregister = ChangeCommand(
@@ -27,6 +28,34 @@ unregister = ChangeCommand(
     """,
 )
 broker.add_command(unregister)
+
+
+class _LogLevelCommand(ChangeCommand):
+    """The `log-level` command, which lists as well as changes, and therefore has output formats."""
+
+    def invoke(self, ctx: click.Context) -> object:
+        require_one_format(ctx.params)
+        return super().invoke(ctx)
+
+
+log_level = _LogLevelCommand(
+    "log-level",
+    "set-log-level",
+    """List or set the log levels of a broker.
+
+    Without LEVEL, list the loggers whose name contains LOGGER. LEVEL is TRACE, DEBUG, INFO, WARN, ERROR or FATAL,
+    or INHERIT to follow the parent logger. A level lasts until the broker restarts.
+
+    With --for, the command keeps running and then restores the previous level. It also restores the level on Ctrl-C,
+    SIGTERM and SIGHUP. If that fails, it prints the command that restores the level.
+    """,
+    runs="brokers.log_levels.handle_log_level",
+    besides=(
+        click.Option(["--json", "as_json"], is_flag=True, help="Print the list as JSON."),
+        click.Option(["--csv", "as_csv"], is_flag=True, help="Print the list as CSV."),
+    ),
+)
+broker.add_command(log_level)
 broker.aliases["may-stop"] = "safe-to-stop"
 
 

@@ -71,9 +71,14 @@ async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> i
     plan = await operator.plan(change)
     for fact in plan.facts:
         print_message(fact)
+    print_plan_notes(operator, plan, then=then)
+    return ExitCode.DONE
+
+
+def print_plan_notes(operator: ChangeExecutor, plan: ChangePlan, *, then: str) -> None:
+    """Print the objections to a plan that is not applied. `then` explains how to apply it."""
     _print_objections(plan)
     print_error(_DRY_RUN_NOTE if operator.is_dry_run else f"note: nothing was changed; {then}")
-    return ExitCode.DONE
 
 
 def report_dry_run(plans: Sequence[ChangePlan], tells: Callable[[str], None] = print_change_result) -> int:

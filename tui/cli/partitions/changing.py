@@ -25,13 +25,18 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.live.oneshot import open_cluster, require_topics
-from ktui.tui.cli.changes.change_command import parse_field_values
+from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change, print_message, show_plan
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.partitions.unclean import handle_unclean
 
 
 def handle_elect(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition elect` with the parsed options, and exit the process."""
+    if given["unclean"]:
+        handle_unclean(target, given)
+    if given["is_real"] or given["as_json"] or given[CONFIRMED] is not None:
+        raise click.UsageError("--execute, --confirm and --json require --unclean.")
     named = _partition_args(given, "--all-topic-partitions")
     run_command(lambda: elect(target, named))
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
@@ -15,17 +15,36 @@ from ktui.tui.cli.repeated_options import StrictCommand
 
 @click.group(cls=CommandGroup)
 def partition() -> None:
-    """Reassign partitions and elect preferred leaders."""
+    """Reassign partitions and elect leaders."""
 
 
 elect = ChangeCommand(
     "elect",
     "elect-leaders",
-    """Elect preferred leaders.
+    """Elect preferred leaders, or run an unclean election.
 
-    Specify whole topics (orders) or individual partitions (orders:0,3).
+    Specify whole topics (orders) or individual partitions (orders:0,3). A preferred leader election starts at once.
+
+    An unclean election brings the offline partitions of one topic back on out-of-sync replicas, and permanently
+    loses the records that those replicas lack. It is a dry run unless you add --execute.
     """,
     runs="partitions.changing.handle_elect",
+    besides=(
+        click.Option(["--unclean"], is_flag=True, help="Elect out-of-sync replicas for offline partitions."),
+        click.Option(
+            ["--execute", "is_real"],
+            is_flag=True,
+            help="Run the unclean election instead of only showing the plan.",
+        ),
+        click.Option(
+            ["--confirm", CONFIRMED],
+            metavar="TOPIC",
+            help="Confirm an unclean election without a prompt by repeating the topic name.",
+        ),
+        click.Option(
+            ["--json", "as_json"], is_flag=True, help="Print the plan of an unclean election as JSON."
+        ),
+    ),
 )
 partition.add_command(elect)
 reassign = ChangeCommand(

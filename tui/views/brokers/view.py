@@ -46,6 +46,7 @@ class BrokersView(DetailedTableView):
             ("open", "show the broker's partitions, largest first"),
             ("describe", "show the broker's configs and log directories"),
             ("history", "show the broker's events"),
+            ("log-levels", "show and set the broker's log levels"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -54,6 +55,7 @@ class BrokersView(DetailedTableView):
         "move": "reassign",
         "elect": "elect leaders",
         "edit-config": "config",
+        "log-levels": "log levels",
         "chart": "chart",
         "history": "history",
     }

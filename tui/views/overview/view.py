@@ -21,6 +21,7 @@ from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.locations import problem_location
+from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
@@ -224,7 +225,15 @@ class OverviewView(View):
         """Return the names of the commands that are available for the current selection."""
         schemas = {"schema-here"} if self.state.settings.schema_registry else set()
         return frozenset(
-            {"open", "next-tab", "copy", "elect", *schemas, *self._suggested_commands()}
+            {
+                "open",
+                "next-tab",
+                "copy",
+                "elect",
+                *schemas,
+                *offline_commands(self.state.snapshot),
+                *self._suggested_commands(),
+            }
         ) | troubleshooting_commands(self.current_selection().thing)
 
     def run_command(self, name: str) -> None:

@@ -24,6 +24,7 @@ from ktui.tui.lists.partition_filters import BrokerPartitionFilter
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionSelector, TopicSelector
 from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.brokers import rows as brokers
@@ -175,8 +176,12 @@ class PartitionTableView(TableView):
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the partition under the cursor."""
         offered = super().offered_commands()
+        if self.table.cursor_key is None:
+            return offered
         return (
-            offered | {"open", "describe", "elect", "move"} if self.table.cursor_key is not None else offered
+            offered
+            | {"open", "describe", "elect", "move"}
+            | offline_commands(self.state.snapshot, self.current_topic())
         )
 
     def run_command(self, name: str) -> None:
@@ -280,7 +285,12 @@ class BrokerPartitionsView(PartitionTableView):
             ("move", "reassign this topic or the marked partitions elsewhere"),
         ),
     )
-    KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "sort": "sort", "move": "reassign"}
+    KEYS: ClassVar[Mapping[str, str]] = {
+        "open": "open",
+        "sort": "sort",
+        "move": "reassign",
+        "log-levels": "log levels",
+    }
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)

@@ -22,6 +22,7 @@ from ktui.widgets.text.fitting import wrap_line
 
 MAX_CAUSED_PROBLEMS: Final = 12
 """The maximum number of problems that are listed as caused by the selected one."""
+_NO_ELECTIONS: Final = (ProblemKind.CLUSTER_UNREACHABLE, ProblemKind.NO_CONTROLLER)
 _INDENT: Final = TextRun("   ")
 
 
@@ -64,6 +65,18 @@ def detail_lines(
             yield (_INDENT, *line)
     yield ()
     yield from _wrap_and_indent(next_step_line(problem, snapshot, key, text_width), text_width)
+    if offers_unclean_election(problem) and (elect := key("elect-unclean")):
+        last_resort = (
+            TextRun("Last resort: press ", Tone.MUTED),
+            TextRun(elect, Tone.KEY),
+            TextRun(" to see what an unclean election would lose", Tone.MUTED),
+        )
+        yield from _wrap_and_indent(last_resort, text_width)
+
+
+def offers_unclean_election(problem: Problem) -> bool:
+    """Return whether a problem has offline partitions, in a cluster that can still run an election."""
+    return bool(problem.effect.offline) and problem.kind not in _NO_ELECTIONS
 
 
 def _wrap_and_indent(line: Line, width: int) -> Sequence[Line]:

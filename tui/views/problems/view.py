@@ -26,6 +26,7 @@ from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
 from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.read_failures import MAX_FAILURE_LINES
 from ktui.tui.text.sanitise import safe
@@ -36,7 +37,7 @@ from ktui.tui.views.problems import by_topic as topic_problems
 from ktui.tui.views.problems import problem_rows
 from ktui.tui.views.problems import rows as problems
 from ktui.tui.views.problems.affected_clients import KnownClients
-from ktui.tui.views.problems.details import detail_lines, problem_heading
+from ktui.tui.views.problems.details import detail_lines, offers_unclean_election, problem_heading
 from ktui.tui.views.problems.related_events import related_event_lines
 from ktui.tui.views.topics.consumers import ConsumerIndexer
 from ktui.widgets.tables.big_table import BigTable
@@ -82,9 +83,11 @@ class ProblemsView(DetailedTableView):
         "open": "open",
         "why-here": "diagnose",
         "restart-connector": "restart",
+        "elect-unclean": "unclean election",
         "next-tab": "by topic, partition",
         "put-off": "snooze",
         "filter": "filter",
+        "log-levels": "log levels",
         "elect": "elect leaders",
     }
     FAULTS_SHOWN = MAX_FAILURE_LINES
@@ -237,7 +240,7 @@ class ProblemsView(DetailedTableView):
             return offered
         problem = self._selected_problem
         if problem is None:
-            return offered | {"open", "elect"}
+            return offered | {"open", "elect"} | offline_commands(self.state.snapshot, self.current_topic())
         suggested = next_step(problem).command
         snooze = {"put-off"} if self.state.player is None else set()
         return (
@@ -245,6 +248,7 @@ class ProblemsView(DetailedTableView):
             | {"open", "elect", *([suggested] if suggested else [])}
             | troubleshooting_commands(self.current_selection().thing)
             | snooze
+            | ({"elect-unclean"} if offers_unclean_election(problem) else set())
         )
 
     def run_command(self, name: str) -> None:
@@ -306,6 +310,20 @@ class ProblemsView(DetailedTableView):
             return Selection(thing=SelectedBroker(location.subject))
         resource = resource_at(location, self.cluster_state)
         return super().current_selection() if resource is None else Selection(thing=resource)
+
+    def selection_for_command(self, command: str) -> Selection:
+        """Limit an unclean election to the partition under the cursor, if the table lists partitions."""
+        key = self.table.cursor_key
+        if command == "elect-unclean" and isinstance(key, tuple):
+            return Selection(partitions={key[0]: (key[1],)})
+        return super().selection_for_command(command)
+
+    def location_for_command(self, command: str) -> Location | None:
+        """Return the log levels of the broker that the selected problem is about, whichever screen `enter` opens."""
+        problem = self._selected_problem
+        if command == ScreenName.LOG_LEVELS and problem is not None and problem.about.broker is not None:
+            return Location(ScreenName.LOG_LEVELS, problem.about.broker)
+        return super().location_for_command(command)
 
     def current_topic(self) -> str | None:
         """Return the topic of the row under the cursor, or None if the row is not about a topic."""

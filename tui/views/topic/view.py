@@ -16,6 +16,7 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import LEADER, REPLICAS, HelpPage
 from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
@@ -128,6 +129,7 @@ class TopicView(TabbedView):
         offered = {"next-tab", "copy", "filter", "schema-here", *self._active_tab.offers()}
         if self._topic is not None:
             offered |= {"create-like", "delete", "add-partitions", "edit-config"}
+            offered |= offline_commands(self.state.snapshot, self._topic.name)
         return frozenset(offered)
 
     def run_command(self, name: str) -> None:

@@ -23,6 +23,7 @@ from ktui.tui.lists.ordering import LIMIT, KeyOrder
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
+from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.detailed_table import DetailedTableView
@@ -376,6 +377,7 @@ class TopicsView(DetailedTableView):
         offered = super().offered_commands() | {"internal", "problems-only"}
         if self.table.cursor_key is not None:
             offered |= {"open", "describe", "schema-here", "create-like", "delete", *CHANGES}
+            offered |= offline_commands(self.state.snapshot, self.current_topic())
         return frozenset(offered)
 
     def run_command(self, name: str) -> None:

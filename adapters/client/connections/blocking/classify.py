@@ -1,6 +1,6 @@
 """Identifies the requests that make a ZooKeeper-mode broker call ZooKeeper on a request handler thread.
 
-This covers Kafka 2.4 to 3.9. Broker configs, ACLs and metadata are read from memory. Elections and
+This covers Kafka 2.4 to 3.9. Broker configs, ACLs, metadata and log levels are in memory. Elections and
 reassignments are queued for the controller's own thread. OffsetCommit and OffsetFetch use ZooKeeper only in
 version 0, and Metadata only to create topics; ktui sends neither.
 """
@@ -21,8 +21,11 @@ _CALL_ZOOKEEPER: Final = frozenset({
     ApiKey.INCREMENTAL_ALTER_CONFIGS, ApiKey.ALTER_CLIENT_QUOTAS, ApiKey.ALTER_USER_SCRAM_CREDENTIALS,
     ApiKey.CREATE_ACLS, ApiKey.DELETE_ACLS,
 })  # fmt: skip
-_BROKER_RESOURCES: Final = (b"\x04", b"\x08")
-"""`ConfigResource.Type`: BROKER and BROKER_LOGGER."""
+_IN_MEMORY: Final[Mapping[int, tuple[bytes, ...]]] = {
+    ApiKey.DESCRIBE_CONFIGS: (b"\x04", b"\x08"),
+    ApiKey.INCREMENTAL_ALTER_CONFIGS: (b"\x08",),
+}
+"""The `ConfigResource.Type` codes that each request serves without ZooKeeper: BROKER (4) and BROKER_LOGGER (8)."""
 _BATCHED_FIND_COORDINATOR: Final = 4
 _ADD_PARTITIONS_SINCE_3_6: Final = 4
 
@@ -40,10 +43,10 @@ def may_block(versions: Mapping[int, VersionRange], request: RawRequest) -> bool
         # Before Kafka 3.6, the handler waits for the next block of producer ids, which comes from ZooKeeper.
         offered = versions.get(ApiKey.ADD_PARTITIONS_TO_TXN)
         return offered is None or offered.highest < _ADD_PARTITIONS_SINCE_3_6
-    if request.api_key != ApiKey.DESCRIBE_CONFIGS:
+    if request.api_key not in _IN_MEMORY:
         return request.api_key in _CALL_ZOOKEEPER
     wire = WireReader(request.body, is_flexible=request.is_flexible)
-    is_one_broker = wire.array_length(item_bytes=1) == 1 and wire.take(1) in _BROKER_RESOURCES
+    is_one_broker = wire.array_length(item_bytes=1) == 1 and wire.take(1) in _IN_MEMORY[request.api_key]
     return not is_one_broker
 
 

@@ -46,7 +46,18 @@ _REGISTRY: Final = (
     "test_compatibility", "find", "register", "set_compatibility", "delete",
 )  # fmt: skip
 _CHANGING: Final = frozenset({"create", "delete", "send", "register", "set_compatibility"})
-_STATE: Final = ("topics", "brokers", "moving", "registered", "cut", "offsets", "rules", "users", "quotas")
+_STATE: Final = (
+    "topics",
+    "brokers",
+    "moving",
+    "registered",
+    "cut",
+    "offsets",
+    "rules",
+    "users",
+    "quotas",
+    "levels",
+)
 
 
 class Fault(Enum):

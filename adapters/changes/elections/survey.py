@@ -1,0 +1,130 @@
+"""Reads what an unclean election depends on: the live replicas, their end offsets and the committed offsets."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection, Mapping, Sequence
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.elections.forecast import Candidate, OfflinePartition
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.topic_partitions import ElrPartition, describe_topic_partitions
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
+from ktui.adapters.groups.history.offsets_topic import OFFSETS
+from ktui.adapters.groups.model import GroupType
+from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, batches, fetch_group_offsets
+from ktui.adapters.groups.requests.list_groups import list_groups
+from ktui.frozen import frozen
+
+_GROUP_SCAN_TIMEOUT_S: Final = 10.0
+
+
+@frozen
+class TopicCommits:
+    """The offsets that groups have committed on one topic."""
+
+    by_partition: Mapping[int, Mapping[str, int]]
+    is_complete: bool
+    """Whether every coordinator is known to have reported the offsets of all its groups."""
+
+
+async def survey_offline_partitions(
+    admin: AdminClient, topic: TopicDescription, indexes: Collection[int]
+) -> tuple[OfflinePartition, ...]:
+    """Return the state of those of the given partitions that have no leader."""
+    wanted = frozenset(indexes)
+    offline = [row for row in topic.partitions if row.index in wanted and row.leader < 0]
+    if not offline:
+        return ()
+    identity = await admin.identity()
+    hosted: dict[int, list[int]] = {}
+    for row in offline:
+        for broker in row.replicas:
+            if broker in identity.brokers and broker not in (row.offline or ()):
+                hosted.setdefault(broker, []).append(row.index)
+    eligible = {} if identity.mode is Mode.ZOOKEEPER else await _read_eligible_leaders(admin, topic.name)
+    results = await asyncio.gather(
+        *(read_candidates(admin, broker, topic.name, held) for broker, held in hosted.items())
+    )
+    by_broker = dict(zip(hosted, results, strict=True))
+    return tuple(_offline_partition(row, eligible.get(row.index), by_broker) for row in offline)
+
+
+def _offline_partition(
+    row: Partition, elr: ElrPartition | None, by_broker: Mapping[int, Mapping[int, Candidate]]
+) -> OfflinePartition:
+    """Combine a partition's metadata with its eligible leader replicas and the responses of its brokers."""
+    candidates = tuple(by_broker[b][row.index] for b in row.replicas if row.index in by_broker.get(b, ()))
+    in_sync = row.isr or (elr.eligible if elr else None) or ()
+    last_leader = elr.last_known[0] if elr and len(elr.last_known) == 1 else None
+    return OfflinePartition(row.index, row.leader_epoch, candidates, tuple(sorted(in_sync)), last_leader)
+
+
+async def _read_eligible_leaders(admin: AdminClient, topic: str) -> Mapping[int, ElrPartition]:
+    """Return the partitions with their eligible leader replicas, by index."""
+    describe = partial(describe_topic_partitions, name=topic)
+    try:
+        described = await admin.client.on_any_broker(ApiKey.DESCRIBE_TOPIC_PARTITIONS, describe)
+    except NotSupportedError:  # A release without this request has no ELR either.
+        return {}
+    return {row.index: row for row in described.partitions}
+
+
+async def read_candidates(
+    admin: AdminClient, broker: int, topic: str, indexes: Sequence[int]
+) -> dict[int, Candidate]:
+    """Read the end offsets of one broker's replicas, by partition. A failure is stored in the candidate."""
+    results: Mapping[int, int | AdapterError]
+    try:
+        results = await admin.client.replica_end_offsets(broker, topic, indexes)
+    except WrongClusterError:
+        raise
+    except AdapterError as error:
+        results = dict.fromkeys(indexes, error)
+    candidates = {}
+    for index in indexes:
+        result = results.get(index)
+        if isinstance(result, int) and result >= 0:
+            candidates[index] = Candidate(broker, result)
+        else:
+            reason = str(result) if isinstance(result, AdapterError) else "the broker reported no offset"
+            candidates[index] = Candidate(broker, None, reason.rstrip("."))
+    return candidates
+
+
+async def read_commits(admin: AdminClient, topic: str, indexes: Sequence[int]) -> TopicCommits:
+    """Read the offsets of all groups on these partitions. A coordinator that fails does not hide the others."""
+    commits: dict[int, dict[str, int]] = {index: {} for index in indexes}
+
+    async def scan(link: Link, broker: int) -> bool:
+        """Add the offsets of one coordinator's groups, and return whether all of them could be read."""
+        groups, is_complete = await list_groups(link, broker), True
+        for batch in batches(groups, GROUPS_PER_REQUEST):
+            for kind in GroupType:
+                names = [group.name for group in batch if group.type is kind]
+                results = await fetch_group_offsets(link, kind, names, {topic: indexes}) if names else {}
+                for group, offsets in results.items():
+                    if isinstance(offsets, AdapterError):
+                        is_complete = False
+                        continue
+                    for (name, index), committed in offsets.items():
+                        if name == topic and index in commits:
+                            commits[index][group] = committed.offset
+        return is_complete
+
+    scans = (
+        admin.client.on_broker(ApiKey.LIST_GROUPS, broker, partial(scan, broker=broker))
+        for broker in (await admin.identity()).brokers
+    )
+    results = await asyncio.gather(*(best_effort(one, within_s=_GROUP_SCAN_TIMEOUT_S) for one in scans))
+    # No broker lists the groups of an offline partition of the offsets topic.
+    offsets_topic = await best_effort(admin.topic(OFFSETS))
+    has_coordinators = offsets_topic is not UNKNOWN and not (offsets_topic and offsets_topic.leaderless)
+    return TopicCommits(commits, has_coordinators and all(result is True for result in results))

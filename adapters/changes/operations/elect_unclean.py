@@ -1,0 +1,285 @@
+"""Runs an unclean leader election, which brings an offline partition back on an out-of-sync replica."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
+    Change,
+    ChangeSubject,
+    Confirmation,
+    DocumentedChange,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.elections import plan_text
+from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast
+from ktui.adapters.changes.elections.survey import read_candidates, read_commits, survey_offline_partitions
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.operations.elect_leaders import MAX_ELECTION_PARTITIONS, partition_args
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.elect_leaders import elect_unclean
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.partitions import NO_LEADER, partitions
+from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoError, RequestError
+from ktui.adapters.parsing.fields import Field, Values
+from ktui.adapters.rates.last_offsets import LastEndOffsets
+from ktui.frozen import frozen
+
+_MAX_NOTES: Final = 10
+
+
+@frozen
+class ElectUnclean(Change):
+    """A request to elect out-of-sync replicas. Without `partitions`, it covers every offline partition of the topic."""
+
+    topic: str
+    partitions: tuple[int, ...] = ()
+    observed: LastEndOffsets | None = None
+    """The end offsets that the console saw before the partitions went offline."""
+    forecasts: tuple[ElectionForecast, ...] = ()
+    """The forecast for each offline partition, including those without a live replica. Set during planning."""
+    topic_id: bytes | None = None
+
+
+class ElectUncleanOperation(Operation[ElectUnclean]):
+    """The operation that runs an unclean election, provided that the replicas are still as the plan showed them."""
+
+    name = "elect-unclean"
+    change = ElectUnclean
+    uses = (
+        DocumentedChange(
+            "run an unclean leader election",
+            "partition elect --unclean",
+            PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER),
+            PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+        ),
+    )
+    fields = (Field("topic", "Topic", "A topic with offline partitions.", metavar="TOPIC", is_needed=True),)
+    typed_again = ("TOPIC", "Confirm an unclean election without a prompt by repeating the topic name.")
+    action = "Elect"
+    done = "changed"
+    spares_internal = False
+
+    def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
+        names = offline_topics(snapshot)
+        return {"topic": f"offline: {', '.join(names[:_MAX_NOTES])}{', …' if names[_MAX_NOTES:] else ''}"}
+
+    def subject(self, change: ElectUnclean) -> ChangeSubject:
+        return ChangeSubject.topics(change.topic)
+
+    def confirmation(self, change: ElectUnclean) -> Confirmation:
+        return Confirmation.name(change.topic)
+
+    def command_args(self, change: ElectUnclean) -> tuple[str, ...]:
+        selection = (
+            partition_args({change.topic: change.partitions}) if change.partitions else (change.topic,)
+        )
+        return ("partition", "elect", "--unclean", *selection, "--execute", "--confirm", change.topic)
+
+    def kafka_command_args(self, change: ElectUnclean) -> tuple[str, ...]:
+        command = ("kafka-leader-election.sh", "--election-type", "unclean")
+        if len(change.partitions) != 1:
+            return (*command, "--path-to-json-file", "FILE")
+        return (*command, "--topic", change.topic, "--partition", str(change.partitions[0]))
+
+    async def plan(self, context: PlanContext, change: ElectUnclean) -> PlanDraft:
+        topic = await require_topic(context.admin, change.topic)
+        offline = await survey_offline_partitions(context.admin, topic, _offline_indexes(topic, change))
+        electable = tuple(partition.index for partition in offline if partition.candidates)
+        if not electable:
+            advice = plan_text.recovery_advice(offline)
+            text = f"No leader can be elected for {topic.name}: no replica is live. {advice}"
+            raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
+        commits = await read_commits(context.admin, topic.name, [partition.index for partition in offline])
+        observed = {} if change.observed is None else change.observed.valid_for(topic)
+        forecasts = tuple(
+            ElectionForecast(one, one.winner, observed.get(one.index), commits.by_partition[one.index])
+            for one in offline
+        )
+        return PlanDraft(
+            replace(change, partitions=electable, forecasts=forecasts, topic_id=topic.id),
+            request=f"ElectLeaders (unclean): {format_count(len(electable), 'partition')}",
+            undo="not possible. The other replicas truncate their logs to match the new leader.",
+            facts=tuple(plan_text.plan_facts(topic.name, forecasts)),
+            warnings=tuple(
+                plan_text.plan_warnings(topic.name, forecasts, knows_all_groups=commits.is_complete)
+            ),
+        )
+
+    def parameters(self, plan: ChangePlan, change: ElectUnclean) -> Mapping[str, object]:
+        """Return the forecast for the audit log, because the lost offsets cannot be determined later."""
+        return {"partitions": forecast_documents(change)}
+
+    async def recheck(self, admin: AdminClient, change: ElectUnclean) -> None:
+        """Raise `GuardError` if a partition has a leader again, or its replicas differ from those in the plan."""
+        topic = await require_topic(admin, change.topic, change.topic_id)
+        current = {one.index: one for one in await survey_offline_partitions(admin, topic, change.partitions)}
+        for planned in (forecast.partition for forecast in change.forecasts if forecast.leader):
+            if current.get(planned.index) != planned:
+                what = (
+                    "has different live replicas or end offsets"
+                    if planned.index in current
+                    else "has a leader"
+                )
+                raise GuardError(
+                    GuardName.OUTDATED,
+                    f"The plan is out of date: {topic.name}-{planned.index} now {what}. Nothing was sent. "
+                    "Review a new plan.",
+                )
+
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: ElectUnclean) -> ChangeEvidence:
+        context.report_sent(plan)
+        send = partial(
+            elect_unclean,
+            partitions={change.topic: change.partitions},
+            timeout_s=context.timeout_s * SERVER_TIMEOUT_FRACTION,
+        )
+        results, lost = await context.await_response(
+            context.admin.client.on_controller(send, context.timeout_s)
+        )
+        rejected = {index: result for (_, index), result in (results or {}).items() if result.code}
+        accepted = [index for index in change.partitions if index not in rejected]
+        if not accepted:
+            undone = f"No leader was elected for {change.topic}"
+            raise refusal_error(next(iter(rejected.values())), undone, needs="Alter on Cluster")
+        if lost is None:
+            context.report_waiting("Election accepted. Waiting for the brokers to report the new leaders.")
+        leaders = await context.patience.poll_until(
+            partial(_read_leaders, context.admin, change, accepted), lambda found: len(found) == len(accepted)
+        )
+        elected = await _actual_results(context.admin, change, leaders)
+        waiting = [index for index in accepted if index not in leaders]
+        failures = [f"{change.topic}-{index}: {result.reason}." for index, result in rejected.items()]
+        if waiting and elected:
+            failures.append(f"No leader is reported yet for {plan_text.format_partitions(waiting)}.")
+        return ChangeEvidence(
+            lost,
+            bool(elected),
+            done=_outcome_message(change, elected),
+            unknown=f"It is unknown whether a leader will be elected for {change.topic}.",
+            unseen="The election was accepted, but the brokers do not report a leader yet.",
+            is_whole=len(elected) == len(change.partitions),
+            notes=(*failures[:_MAX_NOTES], *_outcome_notes(change, elected)),
+        )
+
+
+def offline_topics(snapshot: ClusterSnapshot, broker: int | None = None) -> list[str]:
+    """Return the topics that have an offline partition. With `broker`, only partitions with a replica there count."""
+    chunks = (chunk for chunk in snapshot.topics.chunks if chunk.health.offline)
+    return [
+        topic.name
+        for chunk in chunks
+        for topic in chunk.topics
+        if topic.health.offline
+        and (
+            broker is None
+            or any(row.leader == NO_LEADER and broker in row.replicas for row in partitions(topic.table))
+        )
+    ]
+
+
+def _offline_indexes(topic: TopicDescription, change: ElectUnclean) -> list[int]:
+    """Return the requested partitions that have no leader. Raises an error if one is missing or none is offline."""
+    existing, wanted = {row.index for row in topic.partitions}, frozenset(change.partitions)
+    if missing := wanted - existing:
+        text = f"{topic.name} has no partition {min(missing)}. Nothing was changed."
+        raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+    offline = [index for index in topic.leaderless if not wanted or index in wanted]
+    if not offline:
+        scope = "every selected partition" if wanted else "every partition"
+        raise NothingToDoError(f"No election is needed: {scope} of {topic.name} has a leader.")
+    if len(offline) > MAX_ELECTION_PARTITIONS:
+        raise ConfigError(
+            f"An election can include at most {MAX_ELECTION_PARTITIONS:,} partitions, not {len(offline):,}."
+        )
+    return offline
+
+
+async def _read_leaders(admin: AdminClient, change: ElectUnclean, indexes: Collection[int]) -> dict[int, int]:
+    """Return the leaders of those partitions that are known to have one, by index."""
+    topic = unknown_to_none(await best_effort(require_topic(admin, change.topic, change.topic_id)))
+    wanted, rows = frozenset(indexes), () if topic is None else topic.partitions
+    return {row.index: row.leader for row in rows if row.index in wanted and row.leader >= 0}
+
+
+async def _actual_results(
+    admin: AdminClient, change: ElectUnclean, leaders: Mapping[int, int]
+) -> list[ElectionForecast]:
+    """Return the forecasts, corrected for the leaders that were elected.
+
+    An end offset from before the election is exact. A later one may include new writes, which understates the loss.
+    """
+    elected = [forecast for forecast in change.forecasts if forecast.partition.index in leaders]
+    known: dict[int, Candidate] = {
+        forecast.partition.index: candidate
+        for forecast in elected
+        for candidate in forecast.partition.candidates
+        if candidate.broker == leaders[forecast.partition.index] and candidate.end_offset is not None
+    }
+    for broker in {leader for index, leader in leaders.items() if index not in known}:
+        unread = [index for index, leader in leaders.items() if leader == broker and index not in known]
+        read = unknown_to_none(await best_effort(read_candidates(admin, broker, change.topic, unread)))
+        known |= read or dict.fromkeys(unread, Candidate(broker, None))
+    return [replace(forecast, leader=known[forecast.partition.index]) for forecast in elected]
+
+
+def _outcome_message(change: ElectUnclean, elected: Sequence[ElectionForecast]) -> str:
+    """Return the message that names the new leader, or counts the partitions, and gives the loss."""
+    if len(change.partitions) == 1 and elected and (leader := elected[0].leader):
+        summary = f"Broker {leader.broker} now leads {change.topic}-{change.partitions[0]}."
+    else:
+        total = format_count(len(change.partitions), "partition")
+        summary = f"Elected a leader for {len(elected):,} of {total} of {change.topic}."
+    return f"{summary} {plan_text.total_loss(elected)}"
+
+
+def _outcome_notes(change: ElectUnclean, elected: Sequence[ElectionForecast]) -> list[str]:
+    """Return a note per partition with its new end and its loss, followed by the groups that need a reset."""
+    notes = []
+    for result in elected[:_MAX_NOTES]:
+        actual, planned = result.leader, result.partition.winner
+        assert actual is not None
+        assert planned is not None
+        surprise = "" if actual.broker == planned.broker else f" (not {planned.broker} as planned)"
+        end = "" if actual.end_offset is None else f" from offset {actual.end_offset:,}"
+        notes.append(
+            f"{change.topic}-{result.partition.index} continues on broker {actual.broker}{surprise}{end}. "
+            f"Loss: {plan_text.describe_loss(result)}."
+        )
+    return [*notes, *plan_text.group_warnings(change.topic, elected)]
+
+
+def forecast_documents(change: ElectUnclean) -> list[dict[str, object]]:
+    """Return a JSON object for the forecast of each partition. Unknown values are None."""
+    return [
+        {
+            "topic": change.topic,
+            "partition": forecast.partition.index,
+            "leader": None if forecast.leader is None else forecast.leader.broker,
+            "candidates": [
+                {"broker": candidate.broker, "end_offset": candidate.end_offset}
+                for candidate in forecast.partition.candidates
+            ],
+            "last_known_end_offset": forecast.last_known_end,
+            "last_known_from": forecast.basis,
+            "records_lost": forecast.records_lost,
+            "lossless_brokers": list(forecast.partition.in_sync),
+            "groups_past_end": [
+                {"group": group, "offset": offset} for group, offset in forecast.groups_past_end.items()
+            ],
+        }
+        for forecast in change.forecasts
+    ]

@@ -1,0 +1,162 @@
+"""The forecast, the plan and the final check of an unclean leader election."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.changes.elections import plan_text
+from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError
+from ktui.adapters.rates.last_offsets import LastEndOffsets
+from tests.adapters.changes.audit_lines import phases
+from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
+from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.little_incidents import DOWN, with_offline_orders
+
+Executors = Callable[..., ChangeExecutor]
+SEEN = ElectUnclean("orders", observed=LastEndOffsets(FIRST_ID, {0: (40, 0)}))
+THREE = OfflinePartition(0, 5, (Candidate(3, 10), Candidate(1, 15), Candidate(2, 30)), in_sync=(DOWN,))
+
+
+@pytest.mark.parametrize(
+    ("in_sync", "last_leader", "winner"),
+    [((DOWN,), None, 3), ((1, 2), None, 1), ((), 2, 2), ((DOWN,), 2, 3), ((), DOWN, 3)],
+)
+def test_the_winner_follows_the_controllers_order(
+    in_sync: tuple[int, ...], last_leader: int | None, winner: int
+) -> None:
+    candidate = replace(THREE, in_sync=in_sync, last_leader=last_leader).winner
+    assert candidate is not None
+    assert candidate.broker == winner
+
+
+@pytest.mark.parametrize(
+    ("end", "observed", "commits", "lost"),
+    [
+        (10, 40, {}, 30),
+        (10, 40, {"bogus": 9_000}, 30),
+        (10, 10, {"bogus": 9_000}, 0),
+        (10, None, {"ahead": 25, "behind": 5}, 15),
+        (10, 4, {"ahead": 25}, 15),
+        (0, 0, {"new": 0}, 0),
+        (10, None, {"caught-up": 10}, None),
+        (10, 4, {}, None),
+        (10, None, {}, None),
+        (None, 40, {"ahead": 25}, None),
+    ],
+)
+def test_the_loss_is_a_lower_bound_or_unknown(
+    end: int | None, observed: int | None, commits: dict[str, int], lost: int | None
+) -> None:
+    forecast = ElectionForecast(THREE, Candidate(3, end), observed, commits)
+    assert forecast.records_lost == lost
+    assert plan_text.describe_loss(forecast).startswith("unknown") == (lost is None)
+
+
+def test_the_plan_names_the_longer_log_and_the_groups_past_the_end() -> None:
+    forecast = ElectionForecast(THREE, THREE.winner, None, {"ahead": 25, "caught-up": 10})
+    text = " ".join(plan_text.plan_warnings("orders", [forecast], knows_all_groups=True))
+    assert "broker 2 has 20 more records than broker 3" in text
+    assert "first stop broker 3 and 1." in text
+    assert "past the new end (10): ahead at 25." in text
+
+
+async def test_the_outcome_reports_the_loss(admin: FakeAdmin, operator_of: Executors) -> None:
+    with_offline_orders(admin)
+    plan = await operator_of().plan(SEEN)
+    assert plan.facts[0] == "orders-0   leader none → 2"
+    assert f"Bringing back broker {DOWN} restores partition 0 without loss." in plan.warnings[0]
+    assert "Some consumer groups could not be checked" in plan.warnings[-1]
+    outcome = await operator_of().apply(plan, typed="orders")
+    assert outcome.sentence == "Broker 2 now leads orders-0. The loss is at least 30 records."
+    assert {int(read.replica_id) for api, read in admin.link.sent if api is ApiKey.LIST_OFFSETS} == {-2}
+    assert [read.election_type for _, read in admin.link.changes] == [1]
+
+
+@pytest.mark.parametrize(
+    "observed", [LastEndOffsets(SECOND_ID, {0: (40, 0)}), LastEndOffsets(FIRST_ID, {0: (40, -3)})]
+)
+async def test_an_offset_from_an_earlier_log_is_ignored(
+    admin: FakeAdmin, operator_of: Executors, observed: LastEndOffsets
+) -> None:
+    with_offline_orders(admin)
+    plan = await operator_of().plan(ElectUnclean("orders", observed=observed))
+    assert "loss: unknown" in plan.facts[2]
+
+
+async def test_an_unreadable_replica_still_wins_and_its_loss_is_unknown(
+    admin: FakeAdmin, operator_of: Executors
+) -> None:
+    with_offline_orders(admin)
+    admin.dead = {2}
+    plan = await operator_of().plan(SEEN)
+    assert isinstance(plan.change, ElectUnclean)
+    (document,) = forecast_documents(plan.change)
+    assert (document["leader"], document["records_lost"]) == (2, None)
+    assert document["candidates"] == [{"broker": 2, "end_offset": None}, {"broker": 1, "end_offset": 10}]
+    assert any("cannot read the end offset on broker 2" in warning for warning in plan.warnings)
+
+
+async def test_a_replica_in_a_failed_log_directory_is_no_candidate(
+    admin: FakeAdmin, operator_of: Executors
+) -> None:
+    with_offline_orders(admin)
+    topic = admin.topics["orders"]
+    admin.topics["orders"] = replace(topic, partitions=(replace(topic.partitions[0], offline=(DOWN, 2)),))
+    assert (await operator_of().plan(SEEN)).facts[0] == "orders-0   leader none → 1"
+
+
+@pytest.mark.parametrize(
+    "event",
+    [
+        lambda admin, little: admin.brokers.pop(2),
+        lambda admin, little: admin.brokers.update({DOWN: "nine:9092"}),
+        lambda admin, little: admin.dead.add(2),
+        lambda admin, little: admin.put("orders", ((DOWN, 2, 1), (2, 3))),
+        lambda admin, little: setattr(little, "end", 0),
+    ],
+    ids=["winner-stops", "in-sync-broker-returns", "winner-is-unreadable", "has-a-leader", "log-is-wiped"],
+)
+async def test_nothing_is_sent_once_the_plan_is_outdated(
+    admin: FakeAdmin,
+    operator_of: Executors,
+    paths: ChangePaths,
+    event: Callable[[FakeAdmin, LittleCluster], object],
+) -> None:
+    little = with_offline_orders(admin)
+    plan = await operator_of().plan(SEEN)
+    event(admin, little)
+    with pytest.raises(GuardError, match="The plan is out of date"):
+        await operator_of().apply(plan, typed="orders")
+    assert admin.link.changes == []
+    assert phases(paths)[-1][0] == "refused"
+
+
+async def test_a_broker_that_returns_during_the_election_is_reported(
+    admin: FakeAdmin, operator_of: Executors
+) -> None:
+    with_offline_orders(admin)
+    plan = await operator_of().plan(SEEN)
+    admin.on_change = lambda: admin.brokers.update({DOWN: "nine:9092"})
+    outcome = await operator_of().apply(plan, typed="orders")
+    assert outcome.sentence == f"Broker {DOWN} now leads orders-0. No committed records are lost."
+    assert "not 2 as planned" in outcome.notes[0]
+
+
+async def test_there_must_be_an_offline_partition_with_a_live_replica(
+    admin: FakeAdmin, operator_of: Executors
+) -> None:
+    with_offline_orders(admin)
+    with pytest.raises(NothingToDoError):
+        await operator_of().plan(ElectUnclean("orders", (1,)))
+    with pytest.raises(RequestError, match="no partition 7"):
+        await operator_of().plan(ElectUnclean("orders", (0, 7)))
+    admin.brokers = {3: "three:9092"}
+    with pytest.raises(RequestError, match=f"no replica is live. Bringing back broker {DOWN}"):
+        await operator_of().plan(SEEN)

@@ -1,0 +1,31 @@
+"""The keys that lead from a problem to the unclean election and to a broker's log levels."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.cluster.model import BrokerState
+from ktui.tui.actions.page_stack import Location, ScreenName
+from tests.tui.builders import broker, kraft, partition, topic
+from tests.tui.harness import console
+
+
+@pytest.mark.parametrize(("state", "is_running"), [(BrokerState.FENCED, True), (BrokerState.MISSING, False)])
+async def test_log_levels_open_only_for_a_running_broker(state: BrokerState, is_running: bool) -> None:
+    snapshot = kraft(
+        [topic("orders", [partition(0, (1, 2, 3), (1, 2))])], brokers=(broker(1), broker(2), broker(3, state))
+    )
+    async with console(snapshot, first_screen="problems") as ui:
+        await ui.until(lambda: "open" in ui.app.dispatch.offered())
+        assert "elect-unclean" not in ui.app.dispatch.offered()
+        await ui.press("V")
+        assert (ui.app.page_stack.here == Location(ScreenName.LOG_LEVELS, 3)) == is_running
+
+
+async def test_an_offline_partition_offers_the_election_as_a_last_resort() -> None:
+    offline = topic("orders", [partition(0, (3, 1), (3,), leader=-1)])
+    snapshot = kraft([offline], brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
+    async with console(snapshot, first_screen="problems") as ui:
+        await ui.until(lambda: "Last resort: press O" in ui.text)
+        assert "Next: start broker 3" in ui.text
+        assert "O unclean election" in ui.keys
