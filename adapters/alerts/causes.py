@@ -142,14 +142,17 @@ def blind_sighting(reason: str) -> Sighting:
     return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_PENDING_S, annotations)
 
 
+def unsupported_gaps(picture: ClusterState) -> set[str]:
+    """Return the gaps in `not_known` for data that the server does not offer. An alert about them could never end."""
+    gaps = {"groups"} if picture.groups.is_unsupported else set()
+    if all(fault.is_unsupported for fault in picture.snapshot.faults if fault.what == MIN_ISR):
+        gaps.add(MIN_ISR)
+    return gaps.intersection(picture.problems.not_known)
+
+
 def partly_blind_sightings(picture: ClusterState) -> Iterator[Sighting]:
     """Yield a sighting for each part of the cluster that cannot be checked completely."""
-    unknown = set(picture.problems.not_known)
-    # An alert about data that the server does not offer could never be resolved.
-    if all(fault.is_unsupported for fault in picture.snapshot.faults if fault.what == MIN_ISR):
-        unknown.discard(MIN_ISR)
-    if picture.groups.is_unsupported:
-        unknown.discard("groups")
+    unknown = set(picture.problems.not_known) - unsupported_gaps(picture)
     for part, gaps in PARTS.items():
         if not unknown.isdisjoint(gaps):
             is_explained = bool(

@@ -282,6 +282,7 @@ class ClusterWatcher:
     def _has_gap_without_alert(self) -> bool:
         """Return whether something is unknown that has no `watcher-blind` alert, such as the controller."""
         gaps = set(self.sight.picture.problems.not_known).difference(*causes.PARTS.values())
+        gaps |= causes.unsupported_gaps(self.sight.picture)
         return bool(gaps) and not self._limits.ignores_key(BLIND)
 
     def _update_health(self, picture: ClusterState, unavailable_reason: str | None, now: float) -> None:

@@ -75,6 +75,7 @@ def test_an_unsupported_command_names_the_missing_request(shell: Shell, command:
 
 async def test_every_screen_works_or_says_what_is_unsupported(shell: Shell) -> None:
     expected = {
+        "overview": r"Kafka-compatible[\s\S]*does not support listing consumer groups",
         "problems": NOTE,
         "groups": "does not support listing consumer groups",
         "group": "does not support listing consumer groups",

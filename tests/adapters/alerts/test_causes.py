@@ -11,6 +11,7 @@ from ktui.adapters.alerts.causes import (
     is_confirmed_recovered,
     partly_blind_sightings,
     problem_sightings,
+    unsupported_gaps,
 )
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE, NOT_REPORTED
 from ktui.adapters.cluster.model import (
@@ -203,7 +204,7 @@ def test_a_server_without_min_isr_raises_no_permanent_alert(reason: str) -> None
     old = [replace(broker(number), version=KAFKA_COMPATIBLE) for number in (1, 2, 3)]
     absent = ReadFailure(MIN_ISR, "topics", reason, NOW)
     healthy = picture(replace(small(), brokers=tuple(old), faults=(absent,)))
-    assert MIN_ISR in healthy.problems.not_known
+    assert unsupported_gaps(healthy) == {MIN_ISR}
     assert not list(partly_blind_sightings(healthy))
 
 

@@ -51,7 +51,7 @@ async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, a
         print_lines(history_lines(history, min(_MAX_WIDTH, shutil.get_terminal_size().columns)))
     else:
         reason = past.reason or "the group does not appear in its coordinator's log"
-        print_error(f"No history found for group {safe(group)}: {safe(reason)}.")
+        print_error(f"No history found for group {safe(group)}: {safe(reason).removesuffix('.')}.")
     if has_history:
         return ExitCode.DONE
     return ExitCode.NO_CONNECTION if Availability(snapshot).is_offline(group) else ExitCode.REFUSED

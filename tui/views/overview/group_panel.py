@@ -15,6 +15,7 @@ from ktui.tui.cells.lag_cells import CATCHES_UP, is_behind, is_keeping_up, time_
 from ktui.tui.text.formats import counted, number, rate
 from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
@@ -96,6 +97,8 @@ def _no_groups_message(facts: OverviewFacts) -> str:
     """Return the text to show when no groups are listed."""
     if not facts.groups.is_listed:
         return "not in the recording" if facts.is_replay else "loading…"
+    if facts.groups.is_unsupported:
+        return GROUPS_UNSUPPORTED
     if facts.groups.stale_coordinators:
         return "Unknown: not every broker listed its groups."
     if no_groups_reason(facts.snapshot) is not None:
