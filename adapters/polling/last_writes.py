@@ -11,7 +11,7 @@ from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import NotSupportedError
-from ktui.adapters.rates.tracker import ENTRY_BYTES, TOPIC_ENTRIES_BYTES
+from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
 
 MAX_BATCH_PARTITIONS: Final = 2_000
 """The limit of partitions per batch, because the leader reads a segment of each."""
@@ -40,7 +40,7 @@ def take_within(topics: Iterable[Topic], budget_bytes: float) -> tuple[list[Topi
     for topic in topics:
         if topic.partition_count > MAX_BATCH_PARTITIONS:
             continue
-        cost_bytes = TOPIC_ENTRIES_BYTES + ENTRY_BYTES * topic.partition_count
+        cost_bytes = sample_cost_bytes(topic)
         partitions += topic.partition_count
         if taken and (total_bytes + cost_bytes > budget_bytes or partitions > MAX_BATCH_PARTITIONS):
             break

@@ -18,8 +18,6 @@ UNKNOWN: Final = -1
 NEVER: Final = -inf
 ENTRY_BYTES: Final = 44
 TOPIC_BYTES: Final = 6
-TOPIC_ENTRIES_BYTES: Final = 150
-"""The network overhead of a topic, excluding partitions, with a typical name and up to three leaders."""
 
 LeaderPartitions = tuple[int, tuple[int, ...]]
 """A leader's broker ID and the indexes of the partitions that it leads."""

@@ -109,7 +109,7 @@ class Command:
     stands_for: str = ""
     """The generic command whose key runs this command when a resource of this type is selected."""
     makes_new: bool = False
-    """Whether the form asks for every field and ignores the selection."""
+    """Whether the command creates a resource. It then ignores marks, and a generated form asks for every field."""
     leads: Callable[[SelectionSource], Location | None] | None = None
     """The function that returns the location to navigate to from the current view, or None if there is no target."""
     starts_over: bool = False
@@ -122,6 +122,8 @@ class Command:
     """Whether the command is offered only when a topic is selected or displayed."""
     is_for_one: bool = False
     """Whether the command changes only one topic at a time."""
+    accepts_marks: bool = False
+    """Whether the command can apply to several resources in `Selection.marked`. Otherwise it refuses them."""
     in_replay: bool | None = None
     """True if the command works only in a replay, False if it never does, and None if it works in both modes."""
     comes_first: bool = False

@@ -57,6 +57,8 @@ class Selection:
     listed: str = ""
     """The resource type that the view lists, set even if the list is empty."""
     is_marked: bool = False
+    marked: tuple[Resource, ...] = ()
+    """The marked resources of the same type as `thing`, which is the first of them."""
 
     @property
     def topic(self) -> str | None:
@@ -66,6 +68,10 @@ class Selection:
     def resource_as(self, kind: type[ResourceT]) -> ResourceT | None:
         """Return the selected resource if it is an instance of `kind`, or None otherwise."""
         return self.thing if isinstance(self.thing, kind) else None
+
+    def resources_as(self, kind: type[ResourceT]) -> tuple[ResourceT, ...]:
+        """Return the marked resources, or else the selected one, as far as they are instances of `kind`."""
+        return tuple(resource for resource in self.marked or (self.thing,) if isinstance(resource, kind))
 
     @property
     def values(self) -> Mapping[str, Any]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import replace
 from typing import Protocol
 
 from textual.theme import BUILTIN_THEMES
@@ -447,8 +448,17 @@ class CommandDispatcher:
             is_topic_command = (
                 resolve_command(command, chosen.thing, chosen.listed) is command and not command.stands_for
             )
-            return Selection(topics=(topic,)) if is_topic_command else chosen
-        return view.selection_for_command(command.name) if command.is_local else Selection()
+            return Selection(topics=(topic,)) if is_topic_command else self._with_marks(command, chosen)
+        if not command.is_local:
+            return Selection()
+        return self._with_marks(command, view.selection_for_command(command.name))
+
+    def _with_marks(self, command: Command, selection: Selection) -> Selection:
+        """Return the selection with the view's marked resources in place of the one under the cursor."""
+        marked = self._host.pages.view.marked_resources()
+        if not marked or resolve_command(command, marked[0]).makes_new:
+            return selection
+        return replace(selection, thing=marked[0], marked=marked, is_marked=True)
 
 
 def copy_confirmation(text: str) -> str:

@@ -11,7 +11,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact, isr_cell, leader_cell, replicas_cell
 from ktui.tui.text.formats import number
 from ktui.tui.text.labels import CLASS_TONE, partition_class_text
-from ktui.tui.text.sanitise import safe
+from ktui.tui.text.names import short_name
 from ktui.widgets.text.cells import Cell, Line, TextRun, Tone, as_line
 from ktui.widgets.text.fitting import fit_line
 
@@ -61,10 +61,19 @@ def partition_lines(
     )
     max_rows = max(1, height - 1)
     shown = ranked if max(len(ranked), of) <= max_rows else ranked[: max(1, max_rows - 1)]
+    names = tuple(f"{name}-{index}" for _, name, index, _ in shown)
+    name_width = (_COLUMNS[0].width if width >= WIDE else _COLUMNS[0].narrow) - 1
     lines = [
         _header_line(width),
         *(
-            _partition_line(topic, index, states, width, (means or {}).get((name, index)))
+            _partition_line(
+                short_name(f"{name}-{index}", names, name_width),
+                topic,
+                index,
+                states,
+                width,
+                (means or {}).get((name, index)),
+            )
             for _, name, index, topic in shown
         ),
     ]
@@ -87,11 +96,13 @@ def _header_line(width: int) -> Line:
     return (*titles, TextRun("IMPACT", Tone.MUTED))
 
 
-def _partition_line(topic: Topic, index: int, states: BrokerStates, width: int, impact: str | None) -> Line:
+def _partition_line(
+    label: str, topic: Topic, index: int, states: BrokerStates, width: int, impact: str | None
+) -> Line:
     """Format one partition's name, leader, replicas, ISR, state and impact as a line."""
     partition, partition_class = partition_at(topic.table, index), _partition_class(topic, index)
     cells = (
-        TextRun(f"{safe(topic.name)}-{index}"),
+        TextRun(label),
         leader_cell(partition),
         replicas_cell(partition, states),
         isr_cell(partition),

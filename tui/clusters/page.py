@@ -16,7 +16,7 @@ from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
 from ktui.tui.clusters.watched import PERIOD_S
 from ktui.tui.problems.lines import KeyLookup
 from ktui.tui.text.formats import counted, number
-from ktui.tui.text.sanitise import safe
+from ktui.tui.text.names import short_name
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.panels.panel import Panel, PlacedPanel, bottom_border, inner_width, row_text, top_border
 from ktui.widgets.tables.columns import PlacedColumn
@@ -46,6 +46,11 @@ class ClusterListData:
     """A function that returns the console's key for a command."""
     remarks: Sequence[str] = ()
     """The notes next to the title: the filter, the sort order and the number of hidden clusters."""
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """Return the names of all clusters."""
+        return tuple(summary.name for summary in self.everything)
 
 
 class PageLine(NamedTuple):
@@ -94,7 +99,7 @@ def _render_table(
     table = [
         PageLine(line, summary.name)
         for summary in facts.shown
-        for line in rows.cluster_lines(summary, placed, facts.times, facts.now)
+        for line in rows.cluster_lines(summary, placed, facts.times, facts.now, facts.names)
     ]
     empty = "No clusters match the filter." if facts.everything else "No clusters. Press n to add one."
     return table or [PageLine((TextRun(f"   {empty}", Tone.MUTED),))], placed
@@ -153,7 +158,7 @@ def _day_section(facts: ClusterListData, name_width: int, width: int) -> Iterato
     )
     for summary in facts.shown:
         tone = Tone.TITLE if summary.name == facts.selected else Tone.MUTED
-        name = fit(cut_start(safe(summary.name), name_width), name_width)
+        name = fit(short_name(summary.name, facts.names, name_width, cut_start), name_width)
         yield (TextRun(f"{'':{rows.GUTTER}}{name}  ", tone), *day_bar(summary, facts.now, cells))
     yield (
         TextRun(

@@ -17,6 +17,7 @@ from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
 from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.labels import MODE_LABELS
+from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.charts.sparklines import SparkShape, colour_sparkline, render_sparkline
@@ -65,16 +66,20 @@ def header(placed: Sequence[PlacedColumn]) -> Line:
 
 
 def cluster_lines(
-    glance: ClusterSummary, placed: Sequence[PlacedColumn], times: TimeFormatter, now: float
+    glance: ClusterSummary,
+    placed: Sequence[PlacedColumn],
+    times: TimeFormatter,
+    now: float,
+    names: tuple[str, ...] = (),
 ) -> list[Line]:
     """Return a cluster's table row, and a second line with an explanation if there is one.
 
-    The first cell of each line is reserved for the selection mark.
+    The first cell of each line is reserved for the selection mark. `names` holds the names of all clusters.
     """
     widths = {column.spec.key: column.width for column in placed}
     cells: dict[str, Cell] = {
         **figures(glance),
-        "name": TextRun(cut_start(safe(glance.name), widths["name"] - 1), Tone.TITLE),
+        "name": TextRun(short_name(glance.name, names, widths["name"] - 1, cut_start), Tone.TITLE),
         "verdict": status_line(glance, times, now, widths["verdict"]),
     }
     if "hour" in widths:

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
-from ktui.adapters.changes.change import Change, ConfirmKind
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation, ConfirmKind
 from ktui.adapters.changes.groups.reset_change import ResetOffsets
-from ktui.adapters.changes.plan import ChangePlan, ChangeProgress, ChangeStage
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -98,9 +98,7 @@ class ChangeDialog(ConfirmName):
         A dialog that follows a form has `if_refused`, the hint shown if the change is rejected. `progress_at` is a
         screen that shows the running change, and replaces the dialog as soon as the cluster is working on it.
         """
-        operation = operation_for(change)
-        confirmation = operation.confirmation(change)
-        subject = operation.subject(change)
+        subject, confirmation = self._describe(change)
         self._subject = subject.text
         names = (line(safe(", ".join(subject.names[:MAX_BULK_TOPICS]))),) if len(subject.names) > 1 else ()
         settings = state.settings
@@ -128,6 +126,11 @@ class ChangeDialog(ConfirmName):
         """Whether the dialog had to wait for a group's members to stop."""
         self._command = ""
         self._failure_lines: tuple[Line, ...] = ()
+
+    def _describe(self, change: Change) -> tuple[ChangeSubject, Confirmation]:
+        """Return the resources that a change applies to, and the confirmation that it requires."""
+        operation = operation_for(change)
+        return operation.subject(change), operation.confirmation(change)
 
     def on_mount(self) -> None:
         """Start planning the change in the background."""
@@ -169,10 +172,17 @@ class ChangeDialog(ConfirmName):
     async def _plan(self, cluster: LiveCluster) -> ChangePlan:
         """Build the plan, and have the cluster validate the change if the operation supports a dry run."""
         plan = await cluster.operator.plan(self._change)
+        await self._validate(cluster, plan)
+        return plan
+
+    async def _validate(self, cluster: LiveCluster, plan: ChangePlan) -> None:
         if not plan.refusals:
             with contextlib.suppress(NotSupportedError):
                 await cluster.operator.validate(plan.change)
-        return plan
+
+    async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
+        """Apply the confirmed plan. This runs on the feed's thread."""
+        return await cluster.operator.apply(plan, typed=self._typed_text, report=self._post_progress)
 
     def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
         """Format the plan as the lines of the dialog's body."""
@@ -217,12 +227,7 @@ class ChangeDialog(ConfirmName):
         try:
             assert self._planning is not None
             plan = await asyncio.shield(self._planning)
-            outcome = await run_on_feed(
-                self._state.feed,
-                lambda cluster: cluster.operator.apply(
-                    plan, typed=self._typed_text, report=self._post_progress
-                ),
-            )
+            outcome = await run_on_feed(self._state.feed, lambda cluster: self._send(cluster, plan))
             self.is_done = outcome.is_done
             self._state.changes_done += outcome.is_done
             may_start = outcome.is_done and self._has_waited and isinstance(self._change, ResetOffsets)

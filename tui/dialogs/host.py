@@ -8,11 +8,13 @@ from typing import Any, Final, Protocol
 
 from textual.screen import Screen
 
+from ktui.adapters.changes.batch import ChangeBatch
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.batch_dialog import BatchDialog
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 
 PREFETCH_TIMEOUT_S: Final = 3.0
@@ -71,7 +73,11 @@ async def show_change(
     Run this in a worker.
     """
     try:
-        operation_for(change).check(change)
+        if isinstance(change, ChangeBatch):
+            change.check()
+            make_dialog = BatchDialog
+        else:
+            operation_for(change).check(change)
     except AdapterError as error:
         app.refuse(str(error))
         return False

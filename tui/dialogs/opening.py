@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from importlib import import_module
 from typing import Any
 
+from ktui.adapters.changes.batch import batch_or_single
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
@@ -37,6 +38,12 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
             f"{len(chosen.topics)} topics are marked, but this command accepts only one. {unmark_hint}."
         )
         return
+    if len(chosen.marked) > 1 and not command.accepts_marks:
+        app.refuse(
+            f"{len(chosen.marked)} rows are marked, but {command.display_name} accepts only one. "
+            f"Press {app.state.key('unmark')} to clear the marks."
+        )
+        return
     if command.opens:
         module, _, name = command.opens.rpartition(".")
         try:
@@ -48,7 +55,7 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
         chosen = Selection()
     elif (kind := resource_type_of(chosen.thing)) is not None and command not in kind.commands:
         # The user of a quota is not a SCRAM user, although both use the same field name.
-        chosen = replace(chosen, thing=None)
+        chosen = replace(chosen, thing=None, marked=())
     await prompt_for_change(app, OPERATIONS_BY_NAME[command.operation], chosen)
 
 
@@ -61,7 +68,7 @@ async def prompt_for_change(
     """
     known, resource = chosen.values, chosen.thing
     resource_values = {} if resource is None else resource.values
-    offered = offered or ({} if resource is None else resource.offered)
+    offered = offered or ({} if resource is None or len(chosen.marked) > 1 else resource.offered)
     here = {
         field.name: known.get(field.name)
         for field in operation.fields
@@ -80,9 +87,15 @@ async def prompt_for_change(
         resource.text if resource is not None and is_resource_only else ", ".join(map(str, here.values()))
     )
     title = _operation_title(operation)
-    await show_change_form(
-        app, operation, here, f"{title}: {safe(subject)}" if subject else title, offered=offered
+    each = [{name: value for name, value in one.values.items() if name in here} for one in chosen.marked]
+    about = (
+        f"{title}: {len(each)} marked rows"
+        if len(each) > 1
+        else f"{title}: {safe(subject)}"
+        if subject
+        else title
     )
+    await show_change_form(app, operation, here, about, offered=offered, each=each)
 
 
 async def show_change_form(
@@ -94,15 +107,19 @@ async def show_change_form(
     offered: Mapping[str, str] = NOTHING_OFFERED,
     finish: Callable[[Any], Awaitable[Change]] | None = None,
     make_dialog: DialogFactory = ChangeDialog,
+    each: Sequence[Values] = (),
 ) -> None:
     """Show a form titled `about` for the fields that are not in `here`, then show the plan.
 
     The form is skipped if no fields remain. `finish` completes the change with data that only the cluster has.
+    With `each`, which holds the values of several marked resources, the same change is made to all of them.
     """
     title = _operation_title(operation)
     action = operation.action or title.partition(" ")[0].capitalize()
+    targets = [{**here, **own} for own in each or ({},)]
     if not form_fields(operation, here):
-        await show_change(app, operation.build_change(here), title, action, make_dialog=make_dialog)
+        change = batch_or_single([*map(operation.build_change, targets)])
+        await show_change(app, change, title, action, make_dialog=make_dialog)
         return
     now = FieldTimeContext(app.state.clock_ms, app.state.times.shown_zone)
 
@@ -113,10 +130,13 @@ async def show_change_form(
     async def build_change(typed: Mapping[str, str]) -> Change:
         """Build the change from the form's text, reading any files that it refers to."""
         parsed = parse_form(operation, typed, now, known=here, offered=offered)
-        change: Change = await asyncio.to_thread(
-            operation.with_files, operation.build_change({**here, **parsed})
-        )
-        return change if finish is None else await finish(change)
+        changes: list[Change] = []
+        for target in targets:
+            change = await asyncio.to_thread(
+                operation.with_files, operation.build_change({**target, **parsed})
+            )
+            changes.append(change if finish is None else await finish(change))
+        return batch_or_single(changes)
 
     await run_form_flow(app, create_form, build_change, title=title, action=action, make_dialog=make_dialog)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -10,6 +10,7 @@ from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.frozen import frozen
 from ktui.tui.text.formats import age, counted, number, rate
+from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
 from ktui.widgets.text.fitting import cut_start, text_width
@@ -37,14 +38,23 @@ def problem_title(problem: Problem) -> str:
     return _TITLES[problem.kind](problem)
 
 
-def fit_problem_title(problem: Problem, width: int) -> str:
-    """Return a problem's title, with its topic, group or connector name shortened to fit `width` where possible."""
+def subject_names(problems: Iterable[Problem]) -> tuple[str, ...]:
+    """Return the names of the topics, groups and connectors that the problems are about."""
+    subjects = (problem.about for problem in problems)
+    return tuple(filter(None, (about.topic or about.group or about.connector for about in subjects)))
+
+
+def fit_problem_title(problem: Problem, width: int, among: tuple[str, ...] = ()) -> str:
+    """Return a problem's title, with its topic, group or connector name shortened to fit `width` where possible.
+
+    The name stays distinct from the names in `among`.
+    """
     title, about = problem_title(problem), problem.about
     excess = text_width(title) - width
     name = about.topic or about.group or about.connector
     if excess <= 0 or name is None:
         return title
-    shorter = cut_start(safe(name), max(MIN_NAME_WIDTH, text_width(safe(name)) - excess))
+    shorter = short_name(name, among, max(MIN_NAME_WIDTH, text_width(safe(name)) - excess), cut_start)
     changed = replace(
         about,
         topic=about.topic and shorter,
@@ -55,7 +65,7 @@ def fit_problem_title(problem: Problem, width: int) -> str:
     if about.connector is None or text_width(title) <= width:
         return title
     # The adjacent column says what failed.
-    return f"connector {cut_start(safe(name), max(MIN_NAME_WIDTH, width - len('connector ')))}"
+    return f"connector {short_name(name, among, max(MIN_NAME_WIDTH, width - len('connector ')), cut_start)}"
 
 
 def _topic_title(singular: str, plural: str) -> Callable[[Problem], str]:

@@ -14,6 +14,7 @@ from ktui.tui.problems.descriptions import (
     fit_problem_title,
     next_step,
     problem_title,
+    subject_names,
 )
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.formats import counted, number
@@ -177,12 +178,13 @@ def problem_summary_lines(problems: Sequence[Problem], width: int, key: HintLook
     wanted = max((text_width(problem_title(problem)) + 2 for problem in problems), default=0)
     spare = width - step_width - 4 - max(map(text_width, effects), default=0)
     title_width = max(_MIN_TITLE_WIDTH, width // 3, min(wanted, spare))
+    names = subject_names(problems)
     effect_width = max(0, width - title_width - step_width - 4)
     return [
         (
             TextRun(
                 fit(
-                    f"{SEVERITY_SIGN[problem.severity]} {fit_problem_title(problem, title_width - 2)}",
+                    f"{SEVERITY_SIGN[problem.severity]} {fit_problem_title(problem, title_width - 2, names)}",
                     title_width,
                 ),
                 SEVERITY_TONE[problem.severity],

@@ -62,11 +62,11 @@ RESOURCE_TYPE: Final = ResourceType(
                 words=("create-acl", "grant"), operation="create-acls", opens="views.acls.changes.prompt_create_acls",
                 stands_for="add-rule", is_local=True, where=CommandLocation("acls"),
                 keywords="add acl, new acl, grant access, grant permission, allow, deny, authorize, grant read access, "
-                "grant write access, prefixed acl, wildcard acl, block user"),
+                "grant write access, prefixed acl, wildcard acl, block user", makes_new=True),
         Command("delete-rule", "", "delete ACL", "delete the selected ACL", HelpGroup.CHANGING,
                 words=("delete-acl", "revoke"), operation="delete-acls", opens="views.acls.changes.prompt_delete_acl",
                 stands_for="delete", is_local=True, where=CommandLocation("acls", "Select an ACL"),
-                keywords="revoke access, revoke permission"),
+                keywords="revoke access, revoke permission", accepts_marks=True),
     ),
     _read_access,
 )  # fmt: skip

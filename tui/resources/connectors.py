@@ -105,7 +105,8 @@ def _connector_command(
     """Create a change command for the selected connector. The operation and dialog function are derived from `name`."""
     return Command(name, "", name.replace("-", " "), help_text, HelpGroup.CHANGING, words=(name,), operation=name,
                    opens=f"views.connectors.changes.{name.partition('-')[0]}", stands_for=stands_for, is_local=True,
-                   where=where, keywords=keywords)  # fmt: skip
+                   where=where, keywords=keywords, makes_new=name == "create-connector",
+                   accepts_marks=name not in ("create-connector", "edit-connector"))  # fmt: skip
 
 
 RESOURCE_TYPE: Final = ResourceType(

@@ -121,10 +121,12 @@ RESOURCE_TYPE: Final = ResourceType(
                 keywords="set offsets, reset consumer group, rewind, skip record, shift offsets, fast forward, "
                 "reprocess, reconsume, to earliest, to latest, to datetime, import offsets, reset to timestamp, "
                 "change offsets, seek consumer group, skip poison pill, skip bad record, skip backlog, replay topic, "
-                "restore offsets"),
+                "restore offsets", accepts_marks=True),
         Command("delete-group", "", "delete group", "delete the group and its offsets", HelpGroup.CHANGING,
                 words=("delete-group",), argument=GROUP, operation="delete-group", stands_for="delete",
-                is_local=True, where=_SELECT, keywords="delete consumer group"),
+                is_local=True, where=_SELECT, keywords="delete consumer group",
+                accepts_marks=True,
+                opens="views.groups.changes.prompt_delete_groups"),
         Command("delete-offsets", "D", "delete offsets", "delete the group's offsets for one topic", HelpGroup.CHANGING,
                 words=("delete-offsets",), operation="delete-group-offsets", is_local=True, needs_selection=True,
                 where=CommandLocation("groups", "Open a consumer group and select a topic"), keywords="unsubscribe"),

@@ -54,7 +54,8 @@ RESOURCE_TYPE: Final = ResourceType(
                 words=("elect",), operation="elect-leaders", opens="views.partitions.changes.elect", is_local=True,
                 where=_SELECT,
                 keywords="leader election, preferred leader election, preferred replica election, ple, "
-                "rebalance leaders, balance leadership, leader imbalance, change leader, rebalance partition leaders"),
+                "rebalance leaders, balance leadership, leader imbalance, change leader, rebalance partition leaders",
+                accepts_marks=True),
         Command("elect-unclean", "O", "unclean election", "elect an out-of-sync replica, losing data",
                 HelpGroup.CHANGING, words=("elect-unclean",), argument=replace(TOPIC, value="[TOPIC]", needed=""),
                 operation="elect-unclean", opens="views.partitions.unclean.elect", is_local=True,

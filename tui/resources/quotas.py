@@ -85,10 +85,11 @@ RESOURCE_TYPE: Final = ResourceType(
                 keywords="set quota, throttle client, throttle producer, rate limit client, throttle consumer, "
                 "throttle user, rate limit producer, rate limit consumer, limit bandwidth, connection rate"),
         Command("edit-quota", "", "edit quota", "edit the selected quota", HelpGroup.CHANGING, words=("edit-quota",),
-                operation="set-quota", stands_for="edit-config", is_local=True, needs_selection=True, where=_SELECT),
+                operation="set-quota", stands_for="edit-config", is_local=True, needs_selection=True, where=_SELECT,
+                accepts_marks=True),
         Command("delete-quota", "", "delete quota", "delete all limits of the selected quota", HelpGroup.CHANGING,
                 words=("delete-quota",), operation="delete-quota", stands_for="delete", is_local=True,
-                needs_selection=True, where=_SELECT),
+                needs_selection=True, where=_SELECT, accepts_marks=True),
     ),
     _read_access,
 )  # fmt: skip

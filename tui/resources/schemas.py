@@ -71,10 +71,10 @@ RESOURCE_TYPE: Final = ResourceType(
                 opens="views.schemas.changes.set_compatibility", stands_for="edit-config", is_local=True,
                 where=_SELECT,
                 keywords="compatibility level, schema compatibility, backward, forward, transitive, "
-                "compatibility mode"),
+                "compatibility mode", accepts_marks=True),
         Command("delete-schema", "", "delete schema", "delete the subject or one of its versions", HelpGroup.CHANGING,
                 words=("delete-schema",), operation="delete-schema", opens="views.schemas.changes.delete_schema",
-                stands_for="delete", is_local=True, where=_SELECT, keywords="delete subject"),
+                stands_for="delete", is_local=True, where=_SELECT, keywords="delete subject", accepts_marks=True),
     ),
     _read_access,
 )  # fmt: skip

@@ -179,7 +179,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 "ttl, cleanup.policy, compaction, compression, min.insync.replicas, min isr, max.message.bytes, "
                 "segment size, dynamic config, unclean.leader.election.enable, change retention, increase retention, "
                 "decrease retention, retention period, enable compaction, max record size, record too large, "
-                "remove override, reset config"),
+                "remove override, reset config", accepts_marks=True),
         Command("delete-records", "", "delete records", "delete records before an offset or a time",
                 HelpGroup.CHANGING, words=("delete-records",), argument=TOPIC, operation="delete-records",
                 is_local=True, is_for_one=True, where=_SELECT,

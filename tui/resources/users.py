@@ -64,7 +64,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 is_local=True, where=_SELECT, keywords="reset password, rotate password, rotate credentials"),
         Command("delete-user", "", "delete user", "delete the selected SCRAM user", HelpGroup.CHANGING,
                 words=("delete-user",), argument=USER, operation="delete-user", stands_for="delete",
-                is_local=True, where=_SELECT),
+                is_local=True, where=_SELECT, accepts_marks=True),
     ),
     _read_access,
 )  # fmt: skip

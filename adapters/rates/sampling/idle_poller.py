@@ -23,7 +23,7 @@ from ktui.adapters.rates.sampling.offsets_channel import (
 from ktui.adapters.rates.sampling.offsets_requests import build_offset_requests
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from ktui.adapters.rates.sleep import SleepDetector
-from ktui.adapters.rates.tracker import ENTRY_BYTES, TOPIC_ENTRIES_BYTES
+from ktui.adapters.rates.tracker import ENTRY_BYTES
 
 FIRST_PERIOD_S: Final = 1.0
 PERIOD_S: Final = 2.0
@@ -34,6 +34,8 @@ MIN_BUDGET_SHARE: Final = 0.2
 INITIAL_CYCLES: Final = 2
 INITIAL_BUDGET_FACTOR: Final = 4
 """The budget multiplier for the first two cycles, which discover the active topics."""
+TOPIC_ENTRIES_BYTES: Final = 150
+"""The network overhead of a topic, excluding partitions, with a typical name and up to three leaders."""
 MAX_CACHED_PARTITIONS: Final = 50_000
 """The partition count up to which requests are cached, which takes one or two megabytes."""
 MAX_DIGESTS: Final = 1_000

@@ -18,9 +18,14 @@ async def prompt_create_acls(app: DialogHost, chosen: Selection) -> None:
 
 
 async def prompt_delete_acl(app: DialogHost, chosen: Selection) -> None:
-    """Open the dialog that deletes the selected ACL, or show an error if no ACL is selected."""
-    selected = chosen.resource_as(SelectedAcl)
-    if selected is None:
+    """Open the dialog that deletes the selected or marked ACLs, or show an error if no ACL is selected."""
+    entries = tuple(selected.entry for selected in chosen.resources_as(SelectedAcl))
+    if not entries:
         app.refuse("No ACL is selected.")
         return
-    await show_change(app, DeleteAcls((selected.entry,)), "Delete an ACL", "Delete")
+    await show_change(
+        app,
+        DeleteAcls(entries),
+        "Delete an ACL" if len(entries) == 1 else f"Delete {len(entries)} ACLs",
+        "Delete",
+    )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable
 from typing import TYPE_CHECKING
 
 from ktui.adapters.acls.model import AclEntry
@@ -30,6 +31,7 @@ class AclsView(AccessView[AclEntry]):
     )
     COLUMNS = acl_rows.ACL_COLUMNS
     SORTS = acl_rows.ACL_SORTS
+    CAN_MARK = True
     TITLE = "ACLs"
     NONE = "No ACLs. Only super users have access, unless allow.everyone.if.no.acl.found=true."
 
@@ -50,7 +52,10 @@ class AclsView(AccessView[AclEntry]):
         row_commands = {"delete", "delete-rule"} if self.table.cursor_key is not None else set()
         return super().offered_commands() | {"add-rule", "make-rule"} | row_commands
 
+    def resource_for(self, key: Hashable) -> SelectedAcl | None:
+        """Return the ACL of a row."""
+        return SelectedAcl(key) if isinstance(key, AclEntry) else None
+
     def current_selection(self) -> Selection:
         """Return the ACL under the cursor as the selection."""
-        key = self.table.cursor_key
-        return Selection(thing=SelectedAcl(key) if isinstance(key, AclEntry) else None)
+        return Selection(thing=self.resource_for(self.table.cursor_key))

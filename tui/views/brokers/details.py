@@ -22,6 +22,7 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import describe_consequences
 from ktui.tui.text.formats import counted, size
 from ktui.tui.text.labels import BROKER_STATE_SYMBOLS, STATE_TONE
+from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
 from ktui.tui.views.detailed_table import heading
@@ -99,8 +100,10 @@ class BrokerDetails:
         if not shown:
             return ()
         name_width = min(width // 2, max(len("TOPIC BY SIZE"), *(text_width(name) for name, _, _ in shown)))
+        names = tuple(name for name, _, _ in shown)
+        labels = {name: fit(short_name(name, names, name_width, cut_start), name_width) for name in names}
         rows = (
-            (_INDENT, TextRun(f"{fit(cut_start(name, name_width), name_width)} {count:>8,} {size(size_bytes):>6}  "),
+            (_INDENT, TextRun(f"{labels[name]} {count:>8,} {size(size_bytes):>6}  "),
              share_bar(size_bytes / shown[0][1], min(_BAR_WIDTH, width // 5))[0])
             for name, size_bytes, count in shown
         )  # fmt: skip

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from typing import ClassVar
 
 from textual import on
@@ -64,6 +64,7 @@ class BrokersView(DetailedTableView):
     SORTS = brokers.SORTS
     GREATEST_FIRST = brokers.GREATEST_FIRST
     HAS_FILTER = False
+    CAN_MARK = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -170,10 +171,13 @@ class BrokersView(DetailedTableView):
         else:
             super().run_command(name)
 
+    def resource_for(self, key: Hashable) -> SelectedBroker | None:
+        """Return the broker with this ID."""
+        return SelectedBroker(key) if isinstance(key, int) else None
+
     def current_selection(self) -> Selection:
         """Return the broker under the cursor as the selection."""
-        key = self.table.cursor_key
-        return Selection(thing=SelectedBroker(key) if isinstance(key, int) else None)
+        return Selection(thing=self.resource_for(self.table.cursor_key))
 
     def history_location(self) -> Location | None:
         """Return the location of the selected broker's events, or None if no broker is selected."""

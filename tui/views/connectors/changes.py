@@ -1,7 +1,7 @@
 """The console commands that change connectors.
 
 Pause, resume and restart are applied immediately, because they are harmless or reversible. The other changes
-open a dialog.
+open a dialog, and so does any change to several marked connectors.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
+from ktui.adapters.changes.batch import batch_or_single
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
 from ktui.adapters.changes.operations.create_connector import CreateConnector
 from ktui.adapters.changes.operations.delete_connector import DeleteConnector
@@ -58,11 +59,16 @@ def _selected_connector(chosen: Selection) -> SelectedConnector:
     return selected
 
 
-def _immediate_command(create_change: ConnectorChangeFactory, progress_label: str) -> ConnectorCommand:
+def _immediate_command(
+    create_change: ConnectorChangeFactory, progress_label: str, action: str
+) -> ConnectorCommand:
     """Return a command that applies a change to the selected connector without asking for confirmation."""
 
     async def change(app: DialogHost, selection: Selection) -> None:
         """Plan and apply the change, then report its outcome in a notification."""
+        if len(selection.marked) > 1:
+            await _confirmed_command(create_change, action)(app, selection)
+            return
         selected = _selected_connector(selection)
 
         async def plan_and_apply(cluster: LiveCluster) -> ChangeOutcome:
@@ -80,18 +86,19 @@ def _immediate_command(create_change: ConnectorChangeFactory, progress_label: st
     return change
 
 
-def _confirmed_command(create_change: ConnectorChangeFactory, title: str, action: str) -> ConnectorCommand:
+def _confirmed_command(create_change: ConnectorChangeFactory, action: str) -> ConnectorCommand:
     """Return a command that opens a confirmation dialog for a change to the selected connector."""
 
     async def change(app: DialogHost, selection: Selection) -> None:
-        """Open the confirmation dialog for the selected connector."""
-        selected = _selected_connector(selection)
+        """Open the confirmation dialog for the selected connector, or for all marked connectors."""
+        connectors = selection.resources_as(SelectedConnector) or (_selected_connector(selection),)
 
-        async def find_worker(cluster: LiveCluster) -> ConnectWorker:
-            return worker_at(cluster.target, selected.connect)
+        async def create_changes(cluster: LiveCluster) -> list[ConnectorChange]:
+            return [create_change(worker_at(cluster.target, one.connect), one.name) for one in connectors]
 
+        title = f"{action} a connector" if len(connectors) == 1 else f"{action} {len(connectors)} connectors"
         await show_change(
-            app, create_change(await run_on_feed(app.state.feed, find_worker), selected.name), title, action
+            app, batch_or_single(await run_on_feed(app.state.feed, create_changes)), title, action
         )
 
     return change
@@ -172,8 +179,8 @@ async def _run_config_form(
     await run_form_flow(app, lambda: make_form(validate), to_change, title=title, action=action)
 
 
-restart: Final = _immediate_command(RestartConnector, "Restarting the failed instances of")
-pause: Final = _immediate_command(PauseConnector, "Pausing")
-resume: Final = _immediate_command(ResumeConnector, "Resuming")
-stop: Final = _confirmed_command(StopConnector, "Stop a connector", "Stop")
-delete: Final = _confirmed_command(DeleteConnector, "Delete a connector", "Delete")
+restart: Final = _immediate_command(RestartConnector, "Restarting the failed instances of", "Restart")
+pause: Final = _immediate_command(PauseConnector, "Pausing", "Pause")
+resume: Final = _immediate_command(ResumeConnector, "Resuming", "Resume")
+stop: Final = _confirmed_command(StopConnector, "Stop")
+delete: Final = _confirmed_command(DeleteConnector, "Delete")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from typing import ClassVar, Final
 
 from textual import on
@@ -79,6 +79,7 @@ class ConnectorListView(DetailedTableView):
     SORTS = rows.SORTS
     GREATEST_FIRST = rows.GREATEST_FIRST
     KEEPS_DETAILS = True
+    CAN_MARK = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -171,14 +172,14 @@ class ConnectorListView(DetailedTableView):
             else super().location_for_command(command)
         )
 
+    def resource_for(self, key: Hashable) -> SelectedConnector | None:
+        """Return the connector of a row, or None if it no longer exists."""
+        connector = self.state.connectors.by_name.get(str(key))
+        return None if connector is None else SelectedConnector(connector.name, connector.connect)
+
     def current_selection(self) -> Selection:
         """Return the connector under the cursor as the selection."""
-        connector = self._selected_connector()
-        return (
-            Selection()
-            if connector is None
-            else Selection(thing=SelectedConnector(connector.name, connector.connect))
-        )
+        return Selection(thing=self.resource_for(self.table.cursor_key))
 
     def current_topic(self) -> str | None:
         """Return the selected connector's topic if it has exactly one, or else None."""

@@ -69,11 +69,16 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
     description = (
         f"cause {selected.cause}" if selected.only is None else "dead letter {}:{}".format(*selected.only)
     )
+    to = selected.to
+    if len(marked := chosen.resources_as(SelectedDeadLetters)) > 1:
+        fixed_values["causes"], description = tuple(one.cause for one in marked), f"{len(marked)} causes"
+        # A suggested target would also redirect the causes whose headers name their source.
+        to = to if all(one.to == to for one in marked) else ""
     title = f"Send back {description} from {safe(selected.topic)}"
 
     def create_form() -> ChangeForm:
         """Create a fresh form for the options."""
-        return ChangeForm(operation, title, fixed_values, now, app.state.newest, offered={"to": selected.to})
+        return ChangeForm(operation, title, fixed_values, now, app.state.newest, offered={"to": to})
 
     async def build_change(typed: Mapping[str, str]) -> Change:
         """Build the change from the form's text."""

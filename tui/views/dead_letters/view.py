@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual import on
@@ -73,6 +73,7 @@ class DeadLettersView(DetailedTableView):
     KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "send-back": "send back"}
     COLUMNS = rows.cause_columns(None)
     KEEPS_DETAILS = True
+    CAN_MARK = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -104,7 +105,10 @@ class DeadLettersView(DetailedTableView):
             self._cause_reader.invalidate()
         if is_new or place.aspect != self._cause_id:
             self._previous_cause_id, self._cause_id = None if is_new else self._cause_id, place.aspect
-            self.name_filter = NameFilter()
+            self.name_filter, self.marks, self.arranger.sort = NameFilter(), frozenset(), None
+            self.table.can_mark = (
+                self._cause_id is None
+            )  # A send-back takes whole causes, or one dead letter.
             self.table.show(EMPTY_MODEL)
         super().show_location(place)
 
@@ -283,20 +287,29 @@ class DeadLettersView(DetailedTableView):
     def current_topic(self) -> str | None:
         return self._topic
 
-    def current_selection(self) -> Selection:
-        """Return the selected cause or dead letter as the selection.
+    def resource_for(self, key: Hashable) -> SelectedDeadLetters | None:
+        """Return the dead letters of the cause with this ID."""
+        causes = () if self._loaded_causes is None else self._loaded_causes.causes
+        cause = next((entry for entry in causes if entry.cause.id == key), None)
+        return None if cause is None else self._dead_letters(cause, None)
+
+    def _dead_letters(self, cause: CauseCount, only: tuple[int, int] | None) -> SelectedDeadLetters:
+        """Return a cause's dead letters, or only the one at a partition and offset.
 
         If the headers name no source topic, the connector's only topic is suggested as the target.
         """
-        cause, letter = self._selected_cause(), self._selected_letter()
-        if cause is None or letter is None:
-            return Selection()
         connector = (
             None if cause.cause.topic else find_dead_letter_connector(self.state.connectors, self._topic)
         )
-        only = None if self._cause_id is None else letter.id[:2]
         to = "" if connector is None else connector.only_topic or ""
-        return Selection(thing=SelectedDeadLetters(self._topic, cause.cause.id, only, to))
+        return SelectedDeadLetters(self._topic, cause.cause.id, only, to)
+
+    def current_selection(self) -> Selection:
+        """Return the selected cause or dead letter as the selection."""
+        cause, letter = self._selected_cause(), self._selected_letter()
+        if cause is None or letter is None:
+            return Selection()
+        return Selection(thing=self._dead_letters(cause, None if self._cause_id is None else letter.id[:2]))
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

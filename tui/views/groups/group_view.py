@@ -14,7 +14,7 @@ from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selection import Selection
+from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.resources.groups import SelectedGroup
@@ -77,6 +77,7 @@ class GroupView(TabbedView):
             GroupTab.MEMBERS: group_rows.MEMBER_COLUMNS,
         }
         super().__init__(state, {tab: BigTable(shown) for tab, shown in columns.items()})
+        self.tables[GroupTab.PARTITIONS].can_mark = True
 
     @property
     def _group(self) -> GroupListing | None:
@@ -168,12 +169,12 @@ class GroupView(TabbedView):
         return Location(ScreenName.GROUP_HISTORY, self.subject)
 
     def current_selection(self) -> Selection:
-        """Return the group as the selection, with the partition under the cursor if there is one."""
-        key = self.table.cursor_key
-        if not isinstance(key, tuple):
-            return Selection(thing=SelectedGroup(self.subject))
-        topic, index = key
-        return Selection((topic,), {topic: (index,)}, thing=SelectedGroup(self.subject))
+        """Return the group as the selection, with the marked partitions or else the one under the cursor."""
+        marks = self.effective_marks
+        partitions = group_by_topic(key for key in marks or {self.table.cursor_key} if isinstance(key, tuple))
+        return Selection(
+            tuple(partitions), partitions, thing=SelectedGroup(self.subject), is_marked=bool(marks)
+        )
 
     def run_command(self, name: str) -> None:
         """Handle tab switching, and export the group's offsets to a CSV file for `export`."""
@@ -187,8 +188,8 @@ class GroupView(TabbedView):
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         """Navigate to the topic of the selected partition."""
-        event.stop()
         if isinstance(event.key, tuple):
+            event.stop()
             self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0], partition=event.key[1])))
 
     def current_topic(self) -> str | None:

@@ -50,7 +50,7 @@ class GroupListView(DetailedTableView):
             ("open", "show the group's partitions and members"),
             ("why-here", "find out why the group is lagging"),
             ("reset-offsets", "reset the group's offsets"),
-            ("delete", "delete the group"),
+            ("delete", "delete the group, or all marked groups"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -60,11 +60,13 @@ class GroupListView(DetailedTableView):
         "filter": "filter",
         "sort": "sort",
         "delete": "delete",
+        "mark": "mark",
     }
     COLUMNS = rows.COLUMNS
     SORTS = rows.SORTS
     GREATEST_FIRST = rows.GREATEST_FIRST
     SPARKS = rows.SPARKS
+    CAN_MARK = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -184,6 +186,10 @@ class GroupListView(DetailedTableView):
         key = self.table.cursor_key
         is_live = self.state.player is None
         return Location(ScreenName.GROUP_HISTORY, key) if is_live and isinstance(key, str) else None
+
+    def resource_for(self, key: Hashable) -> SelectedGroup | None:
+        """Return the group with this name."""
+        return SelectedGroup(str(key))
 
     def current_selection(self) -> Selection:
         """Return the group under the cursor as the selection."""

@@ -26,7 +26,7 @@ _OFFERED: Final = {"level": "DEBUG", "duration_ms": "10m"}
 
 
 async def set_level(app: DialogHost, chosen: Selection) -> None:
-    """Open the form that sets the level of the selected logger."""
+    """Open the form that sets the level of the selected logger, or of all marked loggers."""
     logger = chosen.resource_as(SelectedLogger)
     if logger is None:
         app.refuse("No logger is selected.")
@@ -46,8 +46,12 @@ async def set_level(app: DialogHost, chosen: Selection) -> None:
     async def finish(change: SetLogLevel) -> Change:
         return await run_on_feed(app.state.feed, partial(prepare, change=change))
 
-    title = f"Set the log level of {safe(logger.name)} on broker {logger.broker}"
-    await show_change_form(app, SetLogLevelOperation(), logger.values, title, offered=_OFFERED, finish=finish)
+    each = [marked.values for marked in chosen.marked]
+    subject = f"{len(each)} loggers" if len(each) > 1 else safe(logger.name)
+    title = f"Set the log level of {subject} on broker {logger.broker}"
+    await show_change_form(
+        app, SetLogLevelOperation(), logger.values, title, offered=_OFFERED, finish=finish, each=each
+    )
 
 
 @cache

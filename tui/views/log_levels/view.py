@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
 from textual.widget import Widget
@@ -50,6 +50,7 @@ class LogLevelsView(TableView):
         (("edit-config", "set the level, optionally for a limited time"),),
     )
     COLUMNS = rows.COLUMNS
+    CAN_MARK = True
     KEYS: ClassVar[Mapping[str, str]] = {"edit-config": "set level", "filter": "filter"}
 
     def __init__(self, state: ConsoleState) -> None:
@@ -68,7 +69,7 @@ class LogLevelsView(TableView):
     def show_location(self, place: Location) -> None:
         """Show the loggers of the location's broker and reload them."""
         if isinstance(place.subject, int) and place.subject != self._broker:
-            self._broker, self._reader.error = place.subject, None
+            self._broker, self._reader.error, self.marks = place.subject, None, frozenset()
         self._reader.invalidate()
         super().show_location(place)
 
@@ -126,8 +127,10 @@ class LogLevelsView(TableView):
         changes = () if self.table.cursor_key is None else ("edit-config", "set-log-level")
         return super().offered_commands().union(changes)
 
+    def resource_for(self, key: Hashable) -> SelectedLogger | None:
+        """Return the logger with this name."""
+        return SelectedLogger(self._broker, key) if isinstance(key, str) else None
+
     def current_selection(self) -> Selection:
         """Return the logger under the cursor."""
-        name = self.table.cursor_key
-        thing = SelectedLogger(self._broker, name) if isinstance(name, str) else None
-        return Selection(thing=thing, listed=SelectedLogger.kind)
+        return Selection(thing=self.resource_for(self.table.cursor_key), listed=SelectedLogger.kind)

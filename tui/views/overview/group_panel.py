@@ -14,6 +14,7 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.lag_cells import CATCHES_UP, is_behind, is_keeping_up, time_lag_cell
 from ktui.tui.text.formats import counted, number, rate
 from ktui.tui.text.internal_topics import no_groups_reason
+from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
@@ -75,7 +76,10 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     lagging = lagging_groups(groups)
     current = (group.name for group in groups.listed[:MAX_POLLED_GROUPS] if not groups.is_stale(group))
     keeping_up = [name for name in current if _is_known_to_keep_up(groups.details.get(name))]
-    shown = [PanelRow(_lagging_group_line(detail, width), _group_link(detail)) for detail in lagging[:rows]]
+    listed = tuple(detail.name for detail in lagging[:rows])
+    shown = [
+        PanelRow(_lagging_group_line(detail, listed, width), _group_link(detail)) for detail in lagging[:rows]
+    ]
     if keeping_up and len(shown) < rows:
         names = f"keeping up: {', '.join(map(safe, keeping_up))}"
         shown.append(PanelRow((TextRun(names, Tone.MUTED),), RowLink(GROUPS)))
@@ -135,7 +139,7 @@ def _is_known_to_keep_up(detail: GroupDetail | None) -> bool:
     return detail is not None and is_keeping_up(detail)
 
 
-def _lagging_group_line(detail: GroupDetail, width: int) -> Line:
+def _lagging_group_line(detail: GroupDetail, listed: tuple[str, ...], width: int) -> Line:
     """Format a lagging group's name, status, lag and time lag."""
     is_catching_up = detail.status is LagStatus.OK and (detail.trend or 0) < 0
     status, tone = _STATUS_LABELS.get(
@@ -151,7 +155,7 @@ def _lagging_group_line(detail: GroupDetail, width: int) -> Line:
     remaining = available - name_width - 1
     status_width = min(_STATUS_WIDTH, remaining - len(lag) - 1)
     return (
-        TextRun(fit(safe(detail.name), name_width) + " "),
+        TextRun(fit(short_name(detail.name, listed, name_width), name_width) + " "),
         TextRun(fit(status, status_width), tone),
         TextRun(fit(lag, remaining - status_width, Align.RIGHT), Tone.TITLE),
         TextRun(time_lag, Tone.TITLE),

@@ -16,7 +16,7 @@ from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.text.application_rate import application_history, split_produce_rate
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate, size, size_with_unit
-from ktui.tui.text.sanitise import safe
+from ktui.tui.text.names import short_name
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
 from ktui.widgets.charts.chart_axes import short_number
@@ -117,9 +117,18 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     scale_max = None
     if facts.has_common_scale:
         scale_max = shared_scale_max(facts.rates, [busy.name for busy in busiest], spark_width)
-    lines = {change.topic: _offline_topic_line(change, width, spark_width) for change in stopped}
+    name_width = max(0, width - spark_width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1)
+    listed = (*(change.topic for change in stopped), *(busy.name for busy in busiest))[:rows]
+
+    def label(name: str) -> str:
+        return fit(short_name(name, listed, name_width), name_width) + " "
+
+    lines = {
+        change.topic: _offline_topic_line(change, label(change.topic), spark_width) for change in stopped
+    }
     lines |= {
-        busy.name: _busy_topic_line(facts, busy, width, spark_width, scale_max) for busy in busiest[:rows]
+        busy.name: _busy_topic_line(facts, busy, label(busy.name), spark_width, scale_max)
+        for busy in busiest[:rows]
     }
     shown = tuple(PanelRow(line, RowLink(Location(ScreenName.TOPIC, name))) for name, line in lines.items())[
         :rows
@@ -129,18 +138,17 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 
 def _busy_topic_line(
-    facts: OverviewFacts, busy: BusyTopic, width: int, spark_width: int, scale_max: float | None
+    facts: OverviewFacts, busy: BusyTopic, label: str, spark_width: int, scale_max: float | None
 ) -> Line:
     """Format a topic's name, sparkline, and current and previous message rates."""
     surge = surge_label(busy)
-    name_width = max(0, width - spark_width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1)
     sparkline = render_sparkline(
         sparkline_samples(facts.rates, busy.name, 2 * spark_width), spark_width, top=scale_max
     )
     older = len(sparkline) * 3 // 4
     tones = (Tone.WARN, Tone.WARN) if surge else (Tone.PAST, Tone.ACCENT)
     return (
-        TextRun(fit(safe(busy.name), name_width) + " "),
+        TextRun(label),
         TextRun(sparkline[:older], tones[0]),
         TextRun(sparkline[older:], tones[1]),
         TextRun(fit(surge, _SURGE_WIDTH, Align.RIGHT), Tone.WARN),
@@ -151,11 +159,10 @@ def _busy_topic_line(
     )
 
 
-def _offline_topic_line(change: ActivityChange, width: int, spark_width: int) -> Line:
+def _offline_topic_line(change: ActivityChange, label: str, spark_width: int) -> Line:
     """Format a topic whose traffic stopped because it is offline, with its previous message rate."""
-    name_width = max(0, width - spark_width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1)
     return (
-        TextRun(fit(safe(change.topic), name_width) + " ", Tone.BAD),
+        TextRun(label, Tone.BAD),
         TextRun(fit("offline", spark_width + _SURGE_WIDTH), Tone.BAD),
         TextRun(fit("0", _NUMBER_WIDTH, Align.RIGHT), Tone.BAD),
         TextRun(fit(rate(change.before), _NUMBER_WIDTH, Align.RIGHT), Tone.MUTED),
@@ -175,10 +182,11 @@ def surge_label(busy: BusyTopic) -> str:
 
 def largest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the panel that lists the topics that use the most disk space."""
+    listed = tuple(name for name, _ in facts.largest[:rows])
     shown = tuple(
         PanelRow(
             (
-                TextRun(fit(safe(name), width - _SIZE_WIDTH)),
+                TextRun(fit(short_name(name, listed, width - _SIZE_WIDTH), width - _SIZE_WIDTH)),
                 TextRun(fit(size_with_unit(size_bytes), _SIZE_WIDTH, Align.RIGHT)),
             ),
             RowLink(Location(ScreenName.TOPIC, name), LARGEST),

@@ -16,7 +16,7 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems.notes import safe_replication_factor
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.actions.selection import Selection
+from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
@@ -33,18 +33,25 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
     """Open the dialog that elects preferred leaders for the selected partitions.
 
     If no partition is selected, include every partition that is not led by its preferred replica, limited to
-    the selected topics or broker.
+    the selected topics or brokers.
     """
-    partitions, snapshot, broker = dict(chosen.partitions), app.state.newest, _selected_broker_id(chosen)
+    partitions, snapshot = dict(chosen.partitions), app.state.newest
+    brokers = [broker.id for broker in chosen.resources_as(SelectedBroker)]
     if not partitions and not snapshot.knows_topics:
         app.refuse("Topics have not been loaded yet, or you are not authorized to describe them.")
         return
     if not partitions:
-        partitions = electable_partitions(snapshot, chosen.topics or None, broker)
+        found = (
+            electable_partitions(snapshot, chosen.topics or None, broker)
+            for broker in tuple(brokers) or (None,)
+        )
+        partitions = group_by_topic(
+            (topic, index) for part in found for topic in part for index in part[topic]
+        )
     if not partitions:
         scope = f" of {', '.join(map(safe, chosen.topics))}" if chosen.topics else ""
-        if broker is not None:
-            scope = f" that prefer broker {broker}"
+        if brokers:
+            scope = f" that prefer broker {' or '.join(map(str, brokers))}"
         app.say(
             f"No election is needed for partitions{scope}: every in-sync preferred replica is already the leader."
         )
@@ -119,8 +126,3 @@ def largest_movable_topic(snapshot: ClusterSnapshot, broker: int, *, is_full: bo
 
 async def _fetch_running_reassignments(cluster: LiveCluster) -> RunningReassignments:
     return await fetch_reassignments(cluster.operator.admin, PREFETCH_TIMEOUT_S)
-
-
-def _selected_broker_id(chosen: Selection) -> int | None:
-    found = chosen.resource_as(SelectedBroker)
-    return None if found is None else found.id

@@ -14,6 +14,7 @@ from ktui.frozen import frozen
 from ktui.tui.lists.impact import ImpactLevel, PartitionImpact
 from ktui.tui.problems.descriptions import join_with_conjunction
 from ktui.tui.text.formats import age, counted, number
+from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -112,7 +113,7 @@ def _describe_consumers(topics: Sequence[str], readers: ConsumerIndex) -> str:
 def _join_names(names: Sequence[str]) -> str:
     """Join the first few names and count the rest, as in `billing, reports and 3 more`."""
     limit = MAX_NAMES if len(names) > MAX_NAMES + 1 else len(names)
-    shown = [cut_start(safe(name), MAX_NAME_WIDTH) for name in names[:limit]]
+    shown = [short_name(name, tuple(names[:limit]), MAX_NAME_WIDTH, cut_start) for name in names[:limit]]
     omitted = len(names) - len(shown)
     return join_with_conjunction([*shown, f"{omitted:,} more"] if omitted else shown, "and")
 

@@ -11,7 +11,13 @@ from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.values import time_cell
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
+from ktui.tui.problems.descriptions import (
+    SEVERITY_SIGN,
+    SEVERITY_TONE,
+    fit_problem_title,
+    problem_title,
+    subject_names,
+)
 from ktui.tui.problems.lines import HintLookup, next_step_runs, short_effect
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe
@@ -111,6 +117,7 @@ class ProblemListRows:
         self._times, self._now, self._key_hint, self._snoozed_until = times, now, key, put_off_until
         self._span_s = axis_span(problems, now)
         measured = problems[:_MAX_MEASURED_PROBLEMS]
+        self._names = subject_names(measured)
         self.columns = _fit_columns(
             room,
             self.axis,
@@ -137,7 +144,9 @@ class ProblemListRows:
         cells: dict[str, TextRun | Line] = {
             "since": time_cell(_format_start_time(problem, self._times, self._now), problem.since),
             "what": TextRun(
-                fit_problem_title(problem, self.columns[1].width), tone, value=problem_title(problem)
+                fit_problem_title(problem, self.columns[1].width, self._names),
+                tone,
+                value=problem_title(problem),
             ),
             "does": TextRun(
                 _impact_text(problem, self._impact_width),

@@ -13,7 +13,7 @@ from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
-from ktui.tui.actions.selection import Selection
+from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
@@ -149,6 +149,7 @@ class ProblemsView(DetailedTableView):
 
     def show_model(self, model: RowModel) -> None:
         """Show the rows and switch the columns with them, so that rows never appear under another mode's headings."""
+        self.table.can_mark = not isinstance(model, problem_rows.ProblemListRows)
         super().show_model(model)
         self.table.set_columns(tuple(self.columns(self.spark_width)))
 
@@ -253,7 +254,7 @@ class ProblemsView(DetailedTableView):
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":
-            self.arranger.sort = None
+            self.arranger.sort, self.marks = None, frozenset()
             self._mode = _MODES[(_MODES.index(self._mode) + 1) % len(_MODES)]
             self.rebuild_from_start()
         elif name == "put-off" and (problem := self._selected_problem) is not None:
@@ -299,7 +300,12 @@ class ProblemsView(DetailedTableView):
         return self.state.problems.by_key.get(str(key)) if is_listed and key is not None else None
 
     def current_selection(self) -> Selection:
-        """Return the broker, group, connector or topic that the row under the cursor is about."""
+        """Return the marked topics or partitions, or else the resource that the row under the cursor is about."""
+        if marks := self.effective_marks:
+            topics = tuple(sorted(key for key in marks if isinstance(key, str)))
+            return Selection(
+                topics, group_by_topic(key for key in marks if isinstance(key, tuple)), is_marked=True
+            )
         problem = self._selected_problem
         location = None if problem is None else problem_location(problem)
         if (
@@ -312,9 +318,9 @@ class ProblemsView(DetailedTableView):
         return super().current_selection() if resource is None else Selection(thing=resource)
 
     def selection_for_command(self, command: str) -> Selection:
-        """Limit an unclean election to the partition under the cursor, if the table lists partitions."""
+        """Limit an unclean election to the partition under the cursor, if the table lists unmarked partitions."""
         key = self.table.cursor_key
-        if command == "elect-unclean" and isinstance(key, tuple):
+        if command == "elect-unclean" and isinstance(key, tuple) and not self.effective_marks:
             return Selection(partitions={key[0]: (key[1],)})
         return super().selection_for_command(command)
 

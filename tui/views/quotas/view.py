@@ -14,7 +14,7 @@ from ktui.tui.views.quotas import rows
 from ktui.widgets.tables.rows import Row
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Hashable, Mapping
 
     from ktui.adapters.live.connect import LiveCluster
 
@@ -38,6 +38,7 @@ class QuotasView(AccessView[Quota]):
     )
     KEYS: ClassVar[Mapping[str, str]] = {"add-rule": "new", "edit-config": "edit", "delete": "delete"}
     COLUMNS = rows.QUOTA_COLUMNS
+    CAN_MARK = True
     TITLE = "Quotas"
     NONE = "There are no quotas."
 
@@ -47,9 +48,8 @@ class QuotasView(AccessView[Quota]):
     def rows(self, values: tuple[Quota, ...]) -> list[Row]:
         return rows.quota_rows(values, self.name_filter.matches)
 
-    def _selected_quota(self) -> SelectedQuota | None:
-        """Return the quota under the cursor, or None if there is none or ktui cannot edit it."""
-        key = self.table.cursor_key
+    def resource_for(self, key: Hashable) -> SelectedQuota | None:
+        """Return the quota of a row, or None if there is none or ktui cannot edit it."""
         quota = next(
             (candidate for candidate in self.reader.value or () if rows.quota_row_key(candidate) == key), None
         )
@@ -60,9 +60,9 @@ class QuotasView(AccessView[Quota]):
         return (
             super().offered_commands()
             | {"add-rule", "add-quota"}
-            | (_ROW_COMMANDS if self._selected_quota() else frozenset())
+            | (_ROW_COMMANDS if self.resource_for(self.table.cursor_key) else frozenset())
         )
 
     def current_selection(self) -> Selection:
         """Return the quota under the cursor as the selection."""
-        return Selection(thing=self._selected_quota(), listed=SelectedQuota.kind)
+        return Selection(thing=self.resource_for(self.table.cursor_key), listed=SelectedQuota.kind)

@@ -24,15 +24,27 @@ async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
     registry, subject = _registry_and_subject(app, chosen)
     level = await call_registry(lambda: registry.subject_compatibility(subject)) or INHERITED
     fixed_values = {"registry": registry, "subject": subject}
-    title = f"Set the compatibility level: {safe(subject)}"
-    await show_change_form(app, SetCompatibilityOperation(), fixed_values, title, offered={"rule": level})
+    title, each = (
+        f"Set the compatibility level: {_subjects_text(chosen)}",
+        [one.values for one in chosen.marked],
+    )
+    await show_change_form(
+        app, SetCompatibilityOperation(), fixed_values, title, offered={"rule": level}, each=each
+    )
 
 
 async def delete_schema(app: DialogHost, chosen: Selection) -> None:
     """Open the form that deletes the selected subject or one of its versions."""
     registry, subject = _registry_and_subject(app, chosen)
     fixed_values = {"registry": registry, "subject": subject}
-    await show_change_form(app, DeleteSchemaOperation(), fixed_values, f"Delete {safe(subject)}")
+    title, each = f"Delete {_subjects_text(chosen)}", [one.values for one in chosen.marked]
+    await show_change_form(app, DeleteSchemaOperation(), fixed_values, title, each=each)
+
+
+def _subjects_text(chosen: Selection) -> str:
+    """Return the name of the selected subject, or the number of marked subjects."""
+    subjects = chosen.resources_as(SelectedSubject)
+    return safe(subjects[0].name) if len(subjects) == 1 else f"{len(subjects)} subjects"
 
 
 def _registry_and_subject(app: DialogHost, chosen: Selection) -> tuple[SubjectRegistry, str]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import ClassVar, Final
 
@@ -62,6 +62,7 @@ class SchemasView(DetailedTableView):
     }
     COLUMNS = rows.COLUMNS
     KEEPS_DETAILS = True
+    CAN_MARK = True
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,enter", "leave_schema", "Back to the list", show=False, id="schemas.leave")
     ]
@@ -256,10 +257,13 @@ class SchemasView(DetailedTableView):
         subject = None if self._cache is None else self._cache.subjects.get(self._selected_subject or "")
         return () if subject is None else subject.versions
 
+    def resource_for(self, key: Hashable) -> SelectedSubject | None:
+        """Return the subject with this name."""
+        return SelectedSubject(key) if isinstance(key, str) else None
+
     def current_selection(self) -> Selection:
         """Return the subject under the cursor and its topic."""
-        resource = None if self._selected_subject is None else SelectedSubject(self._selected_subject)
-        return replace(super().current_selection(), thing=resource)
+        return replace(super().current_selection(), thing=self.resource_for(self.table.cursor_key))
 
     def current_topic(self) -> str | None:
         """Return the first topic that uses the selected subject, or None if there is none."""

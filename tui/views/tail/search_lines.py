@@ -16,6 +16,7 @@ from ktui.tui.lists.search_messages import (
     describe_topic_matches,
     format_time_delta,
 )
+from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail.lines import TIME_WIDTH, TailLineFormatter
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -35,14 +36,17 @@ class SearchLineFormatter(TailLineFormatter):
     """
 
     topic_width: int = len(_TOPIC)
+    topics: tuple[str, ...] = ()
+    """The topics that have matches."""
 
     @property
     def layout(self) -> tuple[object, ...]:
-        return (*super().layout, self.topic_width)
+        return (*super().layout, self.topic_width, self.topics)
 
     def widen_topic_column(self, view: TailSnapshot) -> None:
         """Widen the topic column to fit the topics that have matches, up to a quarter of the line."""
-        longest = max((len(topic.spec.topic) for topic in view.topics if topic.counts.matched), default=0)
+        self.topics = tuple(topic.spec.topic for topic in view.topics if topic.counts.matched)
+        longest = max(map(len, self.topics), default=0)
         self.topic_width = max(self.topic_width, min(longest, self.width // 4))
 
     def _fit_columns(self, records: Sequence[Record]) -> None:
@@ -63,9 +67,10 @@ class SearchLineFormatter(TailLineFormatter):
         since = "" if before is None else format_time_delta(before.timestamp, record.timestamp)
         if since.startswith("-"):  # While following, records are listed in arrival order.
             since = "earlier"
+        topic = short_name(record.topic, self.topics, self.topic_width, cut_start)
         return (
             TextRun(f"{self.format_time(record):<{TIME_WIDTH}}  {since:>{SINCE_WIDTH}}  ", Tone.MUTED),
-            TextRun(f"{fit(cut_start(safe(record.topic), self.topic_width), self.topic_width)}  "),
+            TextRun(f"{fit(topic, self.topic_width)}  "),
             TextRun(self._partition_and_offset(str(record.partition), f"{record.offset:,}"), Tone.MUTED),
             self._key_cell(record),
             TextRun("  "),

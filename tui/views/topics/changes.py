@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from ktui.adapters.changes.admin import TopicDefaults
+from ktui.adapters.changes.batch import batch_or_single
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.executor import ChangePaths
 from ktui.adapters.changes.operations.alter_configs import build_config_change
@@ -131,7 +132,8 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
         app.refuse("Select a topic or broker to edit its configs.")
         return
     if len(owners) > MAX_BULK_TOPICS:
-        app.refuse(f"{len(owners)} topics are marked, but at most {MAX_BULK_TOPICS} can be changed at once.")
+        kind = "brokers" if chosen.marked else "topics"
+        app.refuse(f"{len(owners)} {kind} are marked, but at most {MAX_BULK_TOPICS} can be changed at once.")
         return
     known = await _fetch_configs(app.state, owners[0])
 
@@ -145,10 +147,16 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
                 )
                 key = complete_config_name(key, names)
         targets = (all_brokers,) if values.get("whose") == all_brokers.text else owners
-        if values["what"] == RESET:
-            return build_config_change(targets, {}, (key,))
-        return build_config_change(
-            targets, {key: to_broker_value(key, values["value"].strip()), **parse_extra_configs(values)}
+        is_reset = values["what"] == RESET
+        sets = (
+            {}
+            if is_reset
+            else {key: to_broker_value(key, values["value"].strip()), **parse_extra_configs(values)}
+        )
+        # One request can change several topics, but only one broker.
+        requests = [(target,) for target in targets] if chosen.marked else [targets]
+        return batch_or_single(
+            [build_config_change(part, sets, (key,) if is_reset else ()) for part in requests]
         )
 
     def form() -> EditConfigForm:
@@ -159,9 +167,9 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
 
 
 def _config_owners(chosen: Selection) -> tuple[ConfigOwner, ...]:
-    """Return the resources whose configs are to be edited: the selected broker, or else the selected topics."""
-    if (broker := chosen.resource_as(SelectedBroker)) is not None:
-        return (ConfigOwner.broker(broker.id),)
+    """Return the resources whose configs are to be edited: the selected brokers, or else the selected topics."""
+    if brokers := chosen.resources_as(SelectedBroker):
+        return tuple(ConfigOwner.broker(broker.id) for broker in brokers)
     return tuple(map(ConfigOwner.topic, chosen.topics))
 
 

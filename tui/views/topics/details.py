@@ -34,7 +34,7 @@ from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.tables.table_lines import GUTTER, header_line, row_runs
+from ktui.widgets.tables.table_lines import GUTTER, clip_lookalikes, header_line, row_runs
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit_line
 
@@ -225,8 +225,10 @@ def _render_table(columns: Sequence[ColumnSpec], rows: Iterable[Row], width: int
     width = min(width, _TABLE_WIDTH)
     placed = lay_out(columns, width - GUTTER)
     yield (TextRun(header_line(placed, None).text, Tone.MUTED),)
+    rows = tuple(rows)
+    clipped = clip_lookalikes(rows, placed)
     for row in rows:
-        yield tuple(row_runs(row, placed, width, is_selected=False))
+        yield tuple(row_runs(row, placed, width, is_selected=False, clipped=clipped))
 
 
 def _join_side_by_side(left: Sequence[Line], right: Sequence[Line], width: int) -> Sequence[Line]:

@@ -61,9 +61,10 @@ class EditConfigForm(FormScreen):
     ) -> None:
         """Create the form.
 
-        `owners` is one resource of any type, or several topics. `known` holds the configs of the first owner.
+        `owners` is one resource, or several topics or brokers. `known` holds the configs of the first owner.
         """
         first, self._has_single_owner = owners[0], len(owners) == 1
+        subject = first.text if self._has_single_owner else f"{len(owners)} {first.kind.name.lower()}s"
         self._known = {name: value for name, value in known.items() if not value.is_read_only}
         value = self._known.get(key or "")
         text = "" if value is None or value.is_sensitive or value.value is None else value.value
@@ -79,13 +80,13 @@ class EditConfigForm(FormScreen):
             replace(input_spec(SETTINGS), required=False, suggestions=names, when=("what", frozenset({SEVERAL}))),
         )  # fmt: skip
         if first.kind is ConfigResourceType.BROKER:
-            scopes = (first.text, ConfigOwner.all_brokers().text)
+            scopes = (subject, ConfigOwner.all_brokers().text)
             fields = (
                 *fields,
-                FieldSpec("whose", "Apply to", kind=FieldKind.CHOICE, choices=scopes, value=first.text),
+                FieldSpec("whose", "Apply to", kind=FieldKind.CHOICE, choices=scopes, value=subject),
             )
         super().__init__(
-            f"Edit configs of {safe(first.text) if self._has_single_owner else f'{len(owners)} topics'}",
+            f"Edit configs of {safe(subject)}",
             fields,
             check=self.validation_errors,
             preview=self._config_help,

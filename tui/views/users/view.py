@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from ktui.adapters.acls.model import ScramUser
@@ -33,6 +33,7 @@ class UsersView(AccessView[ScramUser]):
         ),
     )
     COLUMNS = rows.USER_COLUMNS
+    CAN_MARK = True
     TITLE = "SCRAM users"
     NONE = "There are no users with SCRAM credentials."
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -54,7 +55,10 @@ class UsersView(AccessView[ScramUser]):
         user_commands = _USER_COMMANDS if self.table.cursor_key is not None else frozenset()
         return super().offered_commands() | {"add-rule", "add-user"} | user_commands
 
+    def resource_for(self, key: Hashable) -> SelectedUser | None:
+        """Return the user with this name."""
+        return SelectedUser(key) if isinstance(key, str) else None
+
     def current_selection(self) -> Selection:
         """Return the user under the cursor."""
-        name = self.table.cursor_key
-        return Selection(thing=None if name is None else SelectedUser(str(name)), listed=SelectedUser.kind)
+        return Selection(thing=self.resource_for(self.table.cursor_key), listed=SelectedUser.kind)

@@ -379,3 +379,15 @@ async def test_no_fault_is_reported_when_topics_load_before_brokers() -> None:
         await cluster.tick()
         await cluster.quiet.poll()
         assert cluster.leaders.told.reasons("throughput") == []
+
+
+async def test_idle_topics_skip_polls_until_borrowed_traffic_is_repaid() -> None:
+    async with watched(*(topic(f"t{n}", (1,)) for n in range(MANY)), budget=10_000) as cluster:
+        await cluster.tick()
+        before = cluster.leaders.requests[1]
+        cluster.rates.borrowed_bytes = 2.5 * 10_000 * quiet.PERIOD_S
+        for _ in range(2):
+            await cluster.quiet.poll()
+        assert cluster.leaders.requests[1] == before
+        await cluster.quiet.poll()
+        assert cluster.leaders.requests[1] > before

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -10,8 +11,10 @@ import pytest
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import NotSupportedError
 from ktui.adapters.polling import last_writes
+from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
+from ktui.tui.views.topics.last_write_sweep import BUDGET_SHARE
 from ktui.tui.views.topics.last_writes import MIN_INTERVAL_S, UNSUPPORTED_RETRY_S
-from tests.tui.builders import NOW, small
+from tests.tui.builders import NOW, large, small
 from tests.tui.harness import console
 from tests.tui.made_up_rates import rates
 
@@ -96,3 +99,21 @@ async def test_an_old_cluster_is_asked_again_after_an_hour(monkeypatch: pytest.M
         assert len(leaders.asked) == 1
         await ui.pass_time(UNSUPPORTED_RETRY_S)
         await ui.until(lambda: len(leaders.asked) == 2)
+
+
+async def test_sorting_reads_every_idle_topic_within_the_traffic_budget(leaders: Leaders) -> None:
+    snapshot, sampler = large(60, 2), SimpleNamespace(borrowed_bytes=0.0)
+    cost_bytes = sample_cost_bytes(snapshot.topics.topic_at(0))
+    target = SimpleNamespace(rates_bytes_per_s=20.5 * cost_bytes / BUDGET_SHARE)
+    async with console(snapshot, first_screen="topics") as ui:
+        ui.feed.cluster = SimpleNamespace(pool=None, target=target, poll=SimpleNamespace(rates=sampler))
+        await ui.move(rates({"topic-000059": (8.0,) * 8}))
+        await ui.command("sort last write")
+        for known in (21, 41):
+            await ui.until(lambda known=known: f"({known} of 60 known)" in ui.lines[2])
+            await ui.pass_time(1)
+        await ui.until(lambda: ui.lines[2].endswith("sort: last write ↓"))
+        await ui.pass_time(5)
+        assert [len(batch) for batch in leaders.asked] == [20, 20, 19]
+        assert sampler.borrowed_bytes == 59 * cost_bytes
+        assert "topic-000059" in ui.lines[4]

@@ -1,0 +1,140 @@
+"""Plans and applies the same change to several resources, for operations that take only one resource at a time.
+
+Every change still passes through `ChangeExecutor`, with its own guards, recheck and audit entries.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.changes.change import YES, Change, ChangeSubject, Confirmation, ConfirmKind
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operation import ReportProgress
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
+from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError
+from ktui.frozen import frozen
+
+MAX_BATCH_SIZE: Final = 50
+"""The maximum number of changes in a batch. A longer plan would be confirmed without being read."""
+_MAX_LISTED_OUTCOMES: Final = 3
+
+
+@frozen
+class BatchPlan:
+    """The plans of a batch, and the reasons why its other changes are unnecessary."""
+
+    plans: tuple[ChangePlan, ...]
+    skipped: tuple[str, ...] = ()
+
+
+@frozen
+class ChangeBatch(Change):
+    """Changes of one operation that are confirmed together and applied in order. It has no operation of its own."""
+
+    changes: tuple[Change, ...]
+
+    @property
+    def subject(self) -> ChangeSubject:
+        """Return the resources of all changes."""
+        subjects = [operation_for(change).subject(change) for change in self.changes]
+        return ChangeSubject(subjects[0].kind, tuple(subject.text for subject in subjects))
+
+    @property
+    def confirmation(self) -> Confirmation:
+        """Return a phrase such as `delete 3 users` if any change requires a typed name, and otherwise `yes`."""
+        kinds = {operation_for(change).confirmation(change).kind for change in self.changes}
+        if kinds <= {ConfirmKind.NONE, ConfirmKind.YES}:
+            return YES
+        verb = operation_for(self.changes[0]).name.partition("-")[0]
+        return Confirmation.phrase(f"{verb} {self.subject.text}")
+
+    def check(self) -> None:
+        """Raise ConfigError if there are too many changes or one of them is invalid."""
+        if len(self.changes) > MAX_BATCH_SIZE:
+            raise ConfigError(f"Cannot change {self.subject.text} at once. Select at most {MAX_BATCH_SIZE}.")
+        for change in self.changes:
+            operation_for(change).check(change)
+
+    async def plan(self, executor: ChangeExecutor) -> BatchPlan:
+        """Plan every change, skipping those that are already in effect.
+
+        Raises the error of the first change that cannot be planned, or `NothingToDoError` if all are skipped.
+        """
+        self.check()
+        plans: list[ChangePlan] = []
+        skipped: list[str] = []
+        for change in self.changes:
+            try:
+                plans.append(await executor.plan(change))
+            except NothingToDoError as error:
+                skipped.append(str(error))
+        if not plans:
+            raise NothingToDoError(" ".join(skipped))
+        return BatchPlan(tuple(plans), tuple(skipped))
+
+    def summarize(self, batch: BatchPlan) -> ChangePlan:
+        """Combine the plans into one for display. A refusal of any change refuses the whole batch."""
+        plans = batch.plans
+        has_one_undo = len({plan.undo for plan in plans}) == 1
+        facts = (fact for plan in plans for fact in _plan_facts(plan, with_undo=not has_one_undo))
+        return replace(
+            plans[0],
+            subject=self.subject,
+            facts=(*facts, *(f"Skipped: {reason}" for reason in batch.skipped)),
+            warnings=tuple(f"{plan.name}: {warning}" for plan in plans for warning in plan.warnings),
+            undo=plans[0].undo if has_one_undo else "see each entry above.",
+            command=" && ".join(plan.command for plan in plans),
+            kafka_command=None,
+            confirmation=self.confirmation,
+            refusals=tuple(dict.fromkeys(refusal for plan in plans for refusal in plan.refusals)),
+        )
+
+    async def apply(
+        self, executor: ChangeExecutor, batch: BatchPlan, *, report: ReportProgress | None = None
+    ) -> ChangeOutcome:
+        """Apply the plans in order, once the user has given `confirmation`, and stop at the first that fails.
+
+        The outcome says which changes were made and which were not attempted.
+        """
+        for plan in batch.plans:
+            for refusal in plan.refusals:
+                raise refusal.as_error()
+        sentences: list[str] = []
+        notes: list[str] = []
+        for done, plan in enumerate(batch.plans):
+            try:
+                outcome = await executor.apply(plan, typed=plan.confirmation.expected, report=report)
+            except AdapterError as error:
+                return _stopped(batch, done, (str(error),))
+            if not outcome.is_done:
+                return _stopped(batch, done, (outcome.sentence, *outcome.notes))
+            sentences.append(outcome.sentence)
+            notes += outcome.notes
+        if len(sentences) > _MAX_LISTED_OUTCOMES:
+            sentences = [f"All {len(sentences)} changes were made."]
+        return ChangeOutcome(OutcomeState.DONE, " ".join(sentences), notes=tuple(dict.fromkeys(notes)))
+
+
+def batch_or_single(changes: Sequence[Change]) -> Change:
+    """Return a batch of the changes, or the change itself if there is only one."""
+    return changes[0] if len(changes) == 1 else ChangeBatch(tuple(changes))
+
+
+def _plan_facts(plan: ChangePlan, *, with_undo: bool) -> Iterator[str]:
+    """Yield the name of a plan's resource, with its facts and optionally its undo instructions indented below."""
+    yield plan.name
+    yield from (f"  {fact}" for fact in plan.facts)
+    if with_undo:
+        yield f"  To undo: {plan.undo}"
+
+
+def _stopped(batch: BatchPlan, done: int, reasons: Sequence[str]) -> ChangeOutcome:
+    """Return the outcome of a batch that stopped after `done` changes, because the next one did not complete."""
+    names = [plan.name for plan in batch.plans]
+    parts = {"Done": names[:done], "Not attempted": names[done + 1 :]}
+    notes = (f"{label}: {', '.join(part)}." for label, part in parts.items() if part)
+    sentence = f"Stopped at {names[done]}, after {done} of {len(names)} changes."
+    return ChangeOutcome(OutcomeState.INCOMPLETE, sentence, notes=(*reasons, *notes))

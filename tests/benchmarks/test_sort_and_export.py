@@ -1,0 +1,102 @@
+"""Key presses while 10,000 topics or 200,000 partitions are sorted or exported, compared with an idle console.
+
+Each key jumps to the other end of the list, and is timed until a real terminal shows the cursor there. The idle
+console gets as many key presses as the busy one, some before the work and the rest after it.
+"""
+
+from __future__ import annotations
+
+import os
+import statistics
+import sys
+import time
+from collections.abc import Callable
+from itertools import cycle
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from ktui.widgets.text.cells import SELECTED_MARK
+from tests.support.figures import Report
+from tests.support.programs.terminal import ROOT, Terminal
+
+pytestmark = [pytest.mark.bench, pytest.mark.timeout(900)]
+
+MAX_RATIO: Final = 3.0
+KEYS: Final = 60
+KEY_GAP_S: Final = 0.05
+FIRST_ROW: Final = 4
+SCREENS: Final = {"topics": (10_000, "size"), "partitions": (200_000, "leader")}
+
+
+class Keyboard:
+    """Presses `G` and `g` in turn, and times each."""
+
+    def __init__(self, terminal: Terminal) -> None:
+        self.terminal = terminal
+        self._keys = cycle("Gg")
+
+    def jump(self) -> float:
+        key = next(self._keys)
+        _, seconds = self.terminal.answer(
+            key, lambda lines: lines[FIRST_ROW if key == "g" else -2].startswith(SELECTED_MARK), 30
+        )
+        time.sleep(KEY_GAP_S)
+        return seconds
+
+
+def sort(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
+    """Reverse the order before every key, so that each one arrives while the list is being sorted."""
+    seconds = []
+    for _ in range(KEYS):
+        title = keyboard.terminal.screen_text()[2]
+        keyboard.terminal.press("S")
+        seconds.append(keyboard.jump())
+        keyboard.terminal.wait_for(lambda lines, title=title: lines[2] != title)
+    return seconds
+
+
+def export(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
+    """Export the sorted list, and press keys from the start until the file is complete."""
+    seconds = []
+    for file_format in ("csv", "json"):
+        keyboard.terminal.press(":", f"export {file_format}", "enter")
+        keyboard.terminal.wait_for(
+            lambda lines, name=file_format: any(f".{name}…" in line for line in lines), 60
+        )
+        while not keyboard.terminal.shows("Written to"):
+            seconds.append(keyboard.jump())
+        keyboard.terminal.wait_gone("Written to", 30)
+    (path,) = directory.glob("*.csv")
+    assert path.read_text().count("\n") == 1 + rows
+    return seconds
+
+
+@pytest.mark.parametrize("work", [sort, export])
+@pytest.mark.parametrize("screen", SCREENS)
+def test_the_slowest_key_press(
+    screen: str, work: Callable[[Keyboard, Path, int], list[float]], tmp_path: Path, report: Report
+) -> None:
+    rows, column = SCREENS[screen]
+    command = [sys.executable, "-m", "tests.benchmarks.large_console", screen, str(tmp_path)]
+    with Terminal(command, columns=160, rows=45, env={"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}"}) as terminal:
+        terminal.wait_for(f"{rows:,} of {rows:,}", 120)
+        terminal.press(":", f"sort {column}", "enter")
+        terminal.wait_for(f"sort: {column}", 30)
+        terminal.wait_quiet(3)
+        keyboard = Keyboard(terminal)
+        idle = [keyboard.jump() for _ in range(KEYS // 2)]
+        busy = work(keyboard, tmp_path, rows)
+        terminal.wait_quiet(3)
+        idle += [keyboard.jump() for _ in range(max(KEYS, len(busy)) - KEYS // 2)]
+    ratio, name = max(busy) / max(idle), f"{rows:,} {screen}, {work.__name__}"
+    for state, seconds in (("idle", idle), ("busy", busy)):
+        figures = f"{1_000 * statistics.median(seconds):.0f} / {1_000 * max(seconds):.0f} ms"
+        report(f"{name}: median / slowest of {len(seconds)} keys, {state}", figures)
+    report(
+        f"{name}: slowest key, busy / idle (load {os.getloadavg()[0]:.1f})",
+        f"{ratio:.2f} x",
+        f"<= {MAX_RATIO} x",
+    )
+    assert ratio <= MAX_RATIO

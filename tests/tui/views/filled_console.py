@@ -1,0 +1,196 @@
+"""A console in which every table has several rows. Add the data of a new screen here."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any, Final
+
+import pytest
+
+from ktui.adapters.acls.model import Quota, ScramUser
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
+from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.connectors import clusters
+from ktui.adapters.groups.history.lag import GroupHistory
+from ktui.adapters.groups.history.model import Generation
+from ktui.adapters.polling import last_writes, topic_details, topic_producers
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.polling.topic_producers import TopicProducers
+from ktui.tui.views.acls import view as acls_view
+from ktui.tui.views.brokers import settings_view
+from ktui.tui.views.causes import view as causes_view
+from ktui.tui.views.group_history import view as history_view
+from ktui.tui.views.log_levels import view as log_levels_view
+from ktui.tui.views.may_stop import poller
+from ktui.tui.views.quotas import view as quotas_view
+from ktui.tui.views.reassignments import view as reassignments_view
+from ktui.tui.views.topic.tabs import access
+from ktui.tui.views.users import view as users_view
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_letters import DLQ, with_letters
+from tests.adapters.groups.causes import made_facts
+from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.support.clients.dead_letters import spring_headers
+from tests.tui import made_up_groups as groups
+from tests.tui import states
+from tests.tui.builders import NOW, small, topic, without_broker_2
+from tests.tui.harness import Console, console
+from tests.tui.made_up_rates import rates
+from tests.tui.scripted_feed import SilentPool
+from tests.tui.views.test_access_views import RULES
+from tests.tui.views.test_group_history import history
+from tests.tui.views.test_may_stop_view import Brokers, quorum_of
+from tests.tui.views.topic.test_producers import WRITER
+
+SUBJECTS: Final[Mapping[str, str | int]] = {
+    "topic": "orders",
+    "broker": 1,
+    "broker-settings": 1,
+    "log-levels": 1,
+    "group": "billing",
+    "why": "billing",
+    "group-history": "billing",
+    "connector": "orders-to-s3",
+    "dlq": DLQ,
+}
+"""The resource that each screen shows, if it needs one."""
+_CONFIGS: Final = (
+    ConfigValue("retention.ms", "604800000", ConfigSource.TOPIC, False, False),
+    ConfigValue("cleanup.policy", "delete", ConfigSource.DEFAULT, False, True),
+)
+
+
+def _returning(result: object) -> Callable[..., Awaitable[Any]]:
+    async def fetch(*_: object, **__: object) -> object:
+        return result
+
+    return fetch
+
+
+def _group_history() -> GroupHistory:
+    found = history(0)
+    later = Generation(round(NOW * 1_000) - 60_000, 6, (groups.READER, groups.OTHER))
+    return replace(found, past=replace(found.past, generations=(*found.past.generations, later)))
+
+
+def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Answer the requests that views send themselves."""
+    moves = tuple(
+        ReassignmentProgress(name, 0, 1, (3,), (2,), (1, 2, 3), copied, 5_000)
+        for name, copied in (("orders", 100), ("payments", 3_000))
+    )
+    quotas = (
+        Quota({"user": "ann"}, {"producer_byte_rate": 1e6}),
+        Quota({"user": "bob"}, {"consumer_byte_rate": 2e6}),
+    )
+    stuck = (
+        made_facts.part(
+            index, end=50, committed=7, unread=made_facts.unread(7, 60), seen_from=made_facts.NOW - 60
+        )
+        for index in (1, 2)
+    )
+    facts = made_facts.group(*stuck, made_facts.part(3, end=5, committed=9))
+    for module, name, result in (
+        (acls_view, "fetch_acls", RULES),
+        (access, "fetch_acls", RULES),
+        (users_view, "fetch_users", (ScramUser("ann", {"SCRAM-SHA-512": 8192}), ScramUser("bob", {}))),
+        (log_levels_view, "read_loggers", {"root": "INFO", "kafka.log": "DEBUG"}),
+        (quotas_view, "fetch_quotas", quotas),
+        (settings_view, "read_configs", {config.name: config for config in _CONFIGS}),
+        (reassignments_view, "_fetch_status", (moves, ThrottleStatus({}, ()))),
+        (history_view, "read_history", _group_history()),
+        (topic_details, "fetch_topic_details", TopicDetails({0: 5}, {0: 1_234, 1: 99}, None, _CONFIGS, ())),
+        (
+            topic_producers,
+            "fetch_topic_producers",
+            TopicProducers((WRITER, replace(WRITER, id=12, transaction=None))),
+        ),
+        (last_writes, "fetch_last_writes", {"invoices": round(NOW * 1_000) - 30_000, "audit.log": None}),
+    ):
+        monkeypatch.setattr(module, name, _returning(result))
+    inspection = SimpleNamespace(group="billing", poll=_returning(facts))
+    monkeypatch.setattr(causes_view, "GroupInspection", lambda *_, **__: inspection)
+    monkeypatch.setattr(poller, "StopCheck", Brokers().check)
+    monkeypatch.setattr(poller, "fetch_current_quorum", quorum_of)
+    worker = SimpleNamespace(
+        active_topics=_returning(("orders",)),
+        connector=_returning(SimpleNamespace(config={"tasks.max": "2", "topics": "orders"})),
+    )
+    monkeypatch.setattr(clusters, "worker_at", lambda *_: worker)
+
+
+def _cluster(directory: Path) -> SimpleNamespace:
+    """Return a cluster with two causes of dead letters, one of which has two records."""
+    letters = with_letters(FakeAdmin(), 0)
+    for offset, error in enumerate(("a.Unknown", "a.Unknown", "b.Timeout")):
+        letters.put(("orders", 1), b"c%d" % offset, b"{}")
+        letters.put((DLQ, 0), b"c%d" % offset, b"{}", spring_headers("orders", 1, offset, error, "failed"))
+    target = ConnectionConfig()
+    return SimpleNamespace(
+        target=target,
+        operator=ChangeExecutor(letters.admin, target, paths=ChangePaths(directory / "audit", directory)),
+        pool=SilentPool(),
+        poll=SimpleNamespace(rates=SimpleNamespace(borrowed_bytes=0.0)),
+        log_level_timers=None,
+        zookeeper=None,
+        controllers=None,
+    )
+
+
+def _publish_state(ui: Console) -> None:
+    """Publish a cluster that has lost broker 2 and fenced broker 3, with traffic, groups, connectors and events."""
+    snapshot = without_broker_2(small())
+    snapshot = replace(
+        snapshot,
+        topics=TopicMap.of([*snapshot.topics, topic(DLQ, 1), topic("payments-dlq", 2)]),
+        brokers=tuple(
+            replace(one, state=BrokerState.FENCED) if one.id == 3 else one for one in snapshot.brokers
+        ),
+    )
+    connect = states.connectors()
+    sink = groups.detail("connect-orders-to-s3", groups.part(0, 10, 500), groups.part(1, 20, 30))
+    ui.feed.give(
+        snapshot,
+        rates=rates(
+            {"orders": (900.5,) * 4, "payments": (80.0,) * 4, "invoices": (0.0,) * 4, 1: (500.0,) * 4},
+            bytes_each={"orders": 10.0, "payments": 2_000.0, "invoices": 1.0},
+        ),
+        groups=groups.view(
+            groups.listed("archiver", "Empty"),
+            groups.listed("billing"),
+            groups.listed(sink.name),
+            details={"archiver": groups.ARCHIVER, "billing": groups.BILLING, sink.name: sink},
+            readers=groups.readers("archiver", "billing"),
+        ),
+        connectors=connect.connectors,
+        timeline=states.healthy().timeline,
+    )
+
+
+def exported_files(extension: str = "*") -> list[Path]:
+    """Return the files that the console has written to the current directory."""
+    return list(Path().glob(f"ktui-*.{extension}"))
+
+
+@asynccontextmanager
+async def filled_console(monkeypatch: pytest.MonkeyPatch, directory: Path) -> AsyncIterator[Console]:
+    """Run a console that is wide enough for most columns, with `directory` as the current directory."""
+    monkeypatch.chdir(directory)
+    _stub_reads(monkeypatch)
+    with StubRegistry() as registry:
+        for name in ("orders-value", "payments-value"):
+            registry.add_subject(name, {"type": "record", "name": name[:3], "fields": []})
+        async with console(size=(160, 24), cluster=_cluster(directory), schema_registry=registry.url) as ui:
+            ui.feed.cluster.pictures = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
+            _publish_state(ui)
+            await ui.settle()
+            yield ui

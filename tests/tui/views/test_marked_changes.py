@@ -1,0 +1,154 @@
+"""One plan and one confirmation for several marked rows."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import AsyncIterator
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from ktui.adapters.acls.model import ScramUser
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.views.users import view as users_view
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_groups import with_groups
+from tests.adapters.changes.little_users import OLD, with_users
+from tests.tui.builders import small
+from tests.tui.harness import Console, console
+from tests.tui.made_up_groups import listed, view
+from tests.tui.scripted_feed import SilentPool
+from tests.tui.views import administration
+
+GROUPS = ("billing", "dead-1", "dead-2")
+USERS = ("ann", "bob", "cat")
+
+
+class Stage:
+    def __init__(self, directory: Path) -> None:
+        admin = FakeAdmin()
+        self.groups, self.users = with_groups(admin), with_users(admin)
+        self.groups.offsets = {name: {("orders", 0): 3, ("orders", 1): 4} for name in GROUPS}
+        self.users.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in USERS}
+        self.audit = directory / "audit.jsonl"
+        paths = ChangePaths(self.audit, directory)
+        operator = ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
+        self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
+
+
+@pytest.fixture
+def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
+    async def fetch_users(_: object) -> tuple[ScramUser, ...]:
+        return tuple(ScramUser(name, {"SCRAM-SHA-256": 8192}) for name in USERS)
+
+    monkeypatch.setattr(users_view, "fetch_users", fetch_users)
+    return Stage(tmp_path)
+
+
+@pytest.fixture
+async def ui(stage: Stage) -> AsyncIterator[Console]:
+    async with console(small(), cluster=stage.cluster, size=(100, 40), first_screen="groups") as running:
+        running.feed.give(groups=view(*(listed(name, "Empty") for name in GROUPS), details={}))
+        await running.until(lambda: "dead-2" in running.text)
+        yield running
+
+
+async def confirm(ui: Console, text: str) -> None:
+    await ui.until(lambda: "To undo" in ui.text)
+    await ui.type(text)
+    await ui.press("enter")
+
+
+async def mark_all_users(ui: Console) -> None:
+    await ui.command("users")
+    await ui.until(lambda: "3 of 3" in ui.text and "cat" in ui.text)
+    await ui.press("asterisk")
+
+
+async def test_a_mark_that_the_filter_hides_is_left_out(ui: Console, stage: Stage) -> None:
+    await ui.press("asterisk")
+    await ui.command("filter dead")
+    assert "2 marked, 1 hidden" in ui.lines[2]
+    await ui.press("ctrl+d")
+    await confirm(ui, "delete 2 groups")
+    await ui.until(lambda: list(stage.groups.offsets) == ["billing"])
+
+
+async def test_several_groups_are_deleted_by_name(ui: Console, stage: Stage) -> None:
+    await ui.command("delete-group dead-1 dead-2")
+    await confirm(ui, "delete 2 groups")
+    await ui.until(lambda: list(stage.groups.offsets) == ["billing"])
+
+
+async def test_one_marked_row_wins_over_the_cursor(ui: Console, stage: Stage) -> None:
+    await ui.press("j", "space", "ctrl+d")
+    await confirm(ui, "dead-1")
+    await ui.until(lambda: list(stage.groups.offsets) == ["billing", "dead-2"])
+
+
+async def test_one_form_resets_all_marked_groups(ui: Console, stage: Stage) -> None:
+    await ui.press("j", "space", "space", "R")
+    await ui.until(lambda: "2 marked rows" in ui.text)
+    await ui.press("right", "ctrl+s")
+    await confirm(ui, "yes")
+    await ui.until(lambda: ui.app.state.changes_done == 1)
+    offsets = stage.groups.offsets
+    assert offsets["dead-1"] == offsets["dead-2"] != offsets["billing"]
+
+
+async def test_each_change_of_a_batch_is_audited(ui: Console, stage: Stage) -> None:
+    await mark_all_users(ui)
+    await ui.press("ctrl+d")
+    await confirm(ui, "ann")
+    assert len(stage.users.users) == 3
+    await ui.press(*["backspace"] * 3)
+    await confirm(ui, "delete 3 users")
+    await ui.until(lambda: ui.app.state.changes_done == 1)
+    assert not stage.users.users
+    results = [json.loads(line).get("outcome") for line in stage.audit.read_text().splitlines()]
+    assert results.count("done") == 3
+
+
+async def test_a_batch_stops_at_the_first_failure(ui: Console, stage: Stage) -> None:
+    await mark_all_users(ui)
+    await ui.press("ctrl+d")
+    await ui.until(lambda: "To undo" in ui.text)
+    del stage.users.users["bob"]
+    await confirm(ui, "delete 3 users")
+    await ui.until(lambda: "Stopped at bob, after 1 of 3 changes." in ui.text)
+    assert "Done: ann." in ui.text
+    assert "Not attempted: cat." in ui.text
+    assert list(stage.users.users) == ["cat"]
+
+
+async def test_a_command_for_one_row_refuses_several(ui: Console) -> None:
+    await mark_all_users(ui)
+    await ui.press("e")
+    await ui.until(
+        lambda: any("3 rows are marked, but :set-password" in n.message for n in ui.app._notifications)
+    )
+    await ui.press("a")
+    await ui.until(lambda: ui.app.has_dialog)
+
+
+async def test_a_config_is_changed_on_all_marked_brokers(tmp_path: Path) -> None:
+    stage = administration.Stage(tmp_path)
+    stage.little.brokers.update({broker: {"log.retention.ms": "1"} for broker in "123"})
+    async with console(small(), cluster=stage.cluster, size=(100, 40), first_screen="brokers") as ui:
+        await ui.press("space", "space", "e")
+        await ui.until(lambda: "Edit configs of 2 brokers" in ui.text)
+        await ui.type("log.retention.ms")
+        await ui.press("tab", "tab", "ctrl+u")
+        await ui.type("7")
+        await ui.press("ctrl+s")
+        await confirm(ui, "yes")
+        await ui.until(lambda: ui.app.state.changes_done == 1)
+        changed = {
+            broker
+            for broker, configs in stage.little.brokers.items()
+            if configs.get("log.retention.ms") == "7"
+        }
+        assert changed == {"1", "2"}

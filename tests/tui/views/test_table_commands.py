@@ -1,0 +1,124 @@
+"""Sorting, export and keys that do not apply, in the cases that one table shows for all."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.lists import ordering
+from tests.tui.builders import GIB, large, partition, small, topic, without_broker_2
+from tests.tui.harness import Console, console
+from tests.tui.made_up_groups import listed, view
+from tests.tui.made_up_rates import busy
+from tests.tui.views.filled_console import exported_files
+
+
+@pytest.fixture(autouse=True)
+def _export_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+async def exported(ui: Console, extension: str) -> str:
+    await ui.until(lambda: " in ktui-" in "".join(note.message for note in ui.app._notifications))
+    (path,) = exported_files(extension)
+    return path.read_text()
+
+
+async def test_values_are_exact_and_unknown_ones_are_null() -> None:
+    async with console(small(), first_screen="topics") as ui:
+        await ui.move(busy())
+        await ui.command("sort bytes")
+        assert "sort: bytes/s ↓ (3 of 4 known)" in ui.lines[2]
+        await ui.command("export json")
+        first, *_, last = json.loads(await exported(ui, "json"))
+        assert first == {
+            "name": "payments", "partitions": 12, "rf": 3, "min_isr": 2, "health": "ok", "msg_per_s": 8_100,
+            "bytes_per_s": 1_215_000, "size_bytes": 41 * GIB, "growth_per_day_bytes": 1_215_000 * 86_400,
+            "retention_ms": 604_800_000, "last_write": "2026-11-23T14:00:01.000Z", "groups": None,
+        }  # fmt: skip
+        assert (last["name"], last["msg_per_s"], last["bytes_per_s"]) == ("audit.log", None, None)
+
+
+async def test_the_key_saves_a_screenshot_and_a_csv_file_without_formulas() -> None:
+    async with console(small(), first_screen="groups") as ui:
+        ui.feed.give(groups=view(listed("=cmd()"), listed(" padded")))
+        await ui.until(lambda: "=cmd()" in ui.text)
+        await ui.press("ctrl+e")
+        names = [line.partition(",")[0] for line in (await exported(ui, "csv")).splitlines()]
+        assert names == ["group", "'=cmd()", " padded"]
+        assert {path.suffix for path in exported_files()} == {".svg", ".txt", ".csv"}
+        await ui.command("export csv")
+        await ui.until(lambda: any("File exists" in note.message for note in ui.app._notifications))
+        assert "'=cmd()" in await exported(ui, "csv")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("screen", "column"), [("topics", "partitions"), ("partitions", "leader")])
+async def test_an_export_has_the_rows_beyond_the_limit_of_a_sorted_list(screen: str, column: str) -> None:
+    count = ordering.LIMIT + 5
+    async with console(large(count, 1), first_screen=screen) as ui:
+        await ui.command(f"sort {column}")
+        await ui.until(lambda: "the first 10,000" in ui.lines[2])
+        await ui.command("export csv")
+        assert len(set((await exported(ui, "csv")).splitlines())) == 1 + count
+
+
+@pytest.mark.parametrize(
+    ("command", "message"),
+    [
+        ("sort colour", "This table has no column 'colour'. Choose from: name, partitions,"),
+        ("sort m", "'m' matches several columns. Choose from: min isr, msg/s."),
+        ("export xls", "Unknown format 'xls'. Choose from: csv, json, screenshot."),
+        ("mark-all", "Cannot mark 1,001 rows, because the limit is 1,000."),
+    ],
+)
+async def test_bad_input_is_refused(command: str, message: str) -> None:
+    async with console(large(1_001, 1), first_screen="topics") as ui:
+        await ui.until(lambda: "1,001 of 1,001" in ui.text)
+        await ui.command(command)
+        assert any(message in note.message for note in ui.app._notifications)
+
+
+async def test_a_key_that_does_nothing_says_why() -> None:
+    async with console(small()) as ui:
+        await ui.press("9")
+        for key, message in (
+            ("enter", "This row has nothing to open."),
+            ("u", "No rows are marked."),
+            ("S", "The table is in its default order. Press s to choose a sort column."),
+            ("R", ":reset-offsets is not available here. Go to :groups and select a consumer group."),
+            ("full_stop", ":step works only in a replay."),
+        ):
+            await ui.press(key)
+            assert [note.message for note in ui.app._notifications] == [message]
+
+
+async def test_a_key_that_two_commands_share_runs_the_one_that_applies() -> None:
+    async with console(
+        small(), first_screen="partitions", keymap={"problems-only": "Z", "put-off": "Z"}
+    ) as ui:
+        await ui.press("Z")
+        assert "problems only" in ui.lines[2]
+        await ui.press("5")
+        await ui.give(without_broker_2(small()))
+        await ui.press("Z")
+        await ui.until(lambda: any("Snoozed" in note.message for note in ui.app._notifications))
+
+
+@pytest.mark.parametrize("screen", ["topics", "partitions", "overview", "problems"])
+async def test_long_names_that_differ_in_the_middle_look_different(screen: str) -> None:
+    names = [f"{'company.payments.' * 3}{region}{'.settlement.events' * 3}" for region in ("emea", "apac")]
+    snapshot = replace(small(), topics=TopicMap.of(topic(name, 1) for name in names))
+    snapshot = replace(snapshot, sizes=replace(snapshot.sizes, by_topic=dict.fromkeys(names, GIB)))
+    if screen == "problems":
+        snapshot = replace(
+            snapshot, topics=TopicMap.of(topic(name, [partition(0, (1, 2, 3), (1,))]) for name in names)
+        )
+    async with console(snapshot, first_screen=screen, size=(120 if screen == "overview" else 80, 40)) as ui:
+        rows = "\n".join(line for line in ui.lines[2:] if "…" in line)
+        assert "emea" in rows
+        assert "apac" in rows

@@ -1,0 +1,39 @@
+"""The dialog that shows one plan for a batch of changes, and applies them after one confirmation."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ktui.adapters.changes.batch import BatchPlan, ChangeBatch
+from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
+from ktui.tui.dialogs.change_dialog import ChangeDialog
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.connect import LiveCluster
+
+
+class BatchDialog(ChangeDialog):
+    """A change dialog whose change is a `ChangeBatch`."""
+
+    _batch: ChangeBatch
+    _batch_plan: BatchPlan
+
+    def _describe(self, change: Change) -> tuple[ChangeSubject, Confirmation]:
+        assert isinstance(change, ChangeBatch)
+        self._batch = change
+        return change.subject, change.confirmation
+
+    async def _check_allowed(self, cluster: LiveCluster) -> None:
+        for change in self._batch.changes:
+            if refusals := await cluster.operator.refusals(change):
+                raise refusals[0].as_error()
+
+    async def _plan(self, cluster: LiveCluster) -> ChangePlan:
+        self._batch_plan = await self._batch.plan(cluster.operator)
+        for plan in self._batch_plan.plans:
+            await self._validate(cluster, plan)
+        return self._batch.summarize(self._batch_plan)
+
+    async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
+        return await self._batch.apply(cluster.operator, self._batch_plan, report=self._post_progress)
