@@ -116,7 +116,9 @@ class ChangeExecutor:
         try:
             identity = await self._verified_identity(change)
         except GuardError as refused:
-            await asyncio.to_thread(self._audit.write_refusal, self._unplanned_intent(change), str(refused))
+            if not self.is_dry_run:
+                intent = self._unplanned_intent(change)
+                await asyncio.to_thread(self._audit.write_refusal, intent, str(refused))
             raise
         context = PlanContext(
             self.admin, self._target, identity, self.snapshot(), self._principal, self.state_folder

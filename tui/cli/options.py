@@ -12,7 +12,7 @@ from click.core import ParameterSource
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.connect_option import connect_option
-from ktui.tui.cli.context_keys import TARGET
+from ktui.tui.cli.context_keys import DRY_RUN, TARGET
 from ktui.tui.cli.log_options import LOG_OPTIONS
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.tty.charset import ASCII_VARIABLE
@@ -161,9 +161,8 @@ ascii_option = click.option(
     help="Force or disable ASCII symbols and borders.  [default: detected from the locale and TERM]",
 )
 
-_DRY_RUN: Final = "is_dry_run"
 dry_run_option: Final = click.option(
-    "--dry-run", _DRY_RUN, is_flag=True, help="Show the plan without changing anything."
+    "--dry-run", DRY_RUN, is_flag=True, help="Show the plan without changing anything."
 )
 """The option of every command that changes something. `connection_options` stores its value in the target."""
 
@@ -204,7 +203,7 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
 
 def _pop_dry_run(context: click.Context, given: dict[str, Any]) -> bool:
     """Remove `--dry-run` from `given` and return its value. Raises UsageError if `--execute` was also given."""
-    is_dry_run = bool(given.pop(_DRY_RUN, False))
+    is_dry_run = bool(given.pop(DRY_RUN, False))
     if is_dry_run and any(
         given[param.name or ""] for param in context.command.params if "--execute" in param.opts
     ):

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 import click
 
+from ktui.tui.cli.context_keys import DRY_RUN
 from ktui.tui.cli.help_pages import CliCommand
 
 ROOT_ARGUMENTS: Final = "ktui.root_arguments"
@@ -40,8 +41,18 @@ class StrictCommand(CliCommand):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         typed = self.native_args(ctx, args[ctx.meta.get(FORWARDED_ARG_COUNT, 0) :])
+        mentions_dry_run = "--dry-run" in args  # The parser consumes the list.
         rest = super().parse_args(ctx, args)
-        if not ctx.resilient_parsing and self.is_strict(ctx):
+        if ctx.resilient_parsing:
+            return rest
+        if mentions_dry_run and ctx.params.get(DRY_RUN) is False:
+            # In `--key $UNSET --dry-run`, click takes the flag as the key, and the change would be applied.
+            raise click.UsageError(
+                "--dry-run was read as a value, so nothing was changed. Check that the option before it has a "
+                "value, and that it does not follow '--'.",
+                ctx,
+            )
+        if self.is_strict(ctx):
             self._reject_repeats(ctx, typed)
         return rest
 

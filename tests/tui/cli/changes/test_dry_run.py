@@ -20,7 +20,7 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import AdapterError, GuardError
+from ktui.adapters.common.errors import AdapterError, GuardError, WrongClusterError
 from ktui.tui.cli import options
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.changes.run_change import execute_change
@@ -105,6 +105,17 @@ async def test_no_operation_is_applied_in_a_dry_run(
     assert (admin.sent, admin.link.changes, (tmp_path / "audit.jsonl").exists()) == ([], [], False)
 
 
+async def test_a_dry_run_against_the_wrong_cluster_is_not_audited(tmp_path: Path) -> None:
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    verify = AsyncMock(side_effect=WrongClusterError("broker 1 belongs to another cluster"))
+    for is_dry_run in (True, False):
+        target = ConnectionConfig(is_dry_run=is_dry_run)
+        executor = ChangeExecutor(FakeAdmin(), target, paths=paths, verify_cluster=verify)
+        with pytest.raises(GuardError):
+            await executor.plan(EXAMPLES["delete-topic"].change)
+        assert paths.audit.exists() is not is_dry_run
+
+
 @pytest.fixture
 def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
     """Run commands in this process, against a cluster with the topics `orders` and `others` and two groups."""
@@ -147,6 +158,24 @@ def test_a_dry_run_needs_no_confirmation_or_input(
     assert output.out.startswith("Would send ")
     assert "would be blocked: Changes are disabled in read-only mode" in output.err
     assert (admin.sent, admin.link.changes) == ([], [])
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "produce orders -b 127.0.0.1:1 --key --dry-run",
+        "produce --topic orders -b 127.0.0.1:1 --key --dry-run",
+        "quota set -b 127.0.0.1:1 --producer-rate 1M --user --dry-run",
+        "group reset -b 127.0.0.1:1 --to-latest --execute -- -billing --dry-run",
+    ],
+)
+def test_a_dry_run_flag_is_never_taken_as_a_value(line: str) -> None:
+    with pytest.raises(click.UsageError, match="--dry-run was read as a value"):
+        command_line().main(line.split(), standalone_mode=False)
+
+
+def test_a_value_that_looks_like_the_flag_can_follow_an_equals_sign(admin: FakeAdmin) -> None:
+    assert run("group delete billing --confirm=--dry-run") == 3
 
 
 @pytest.mark.parametrize(
