@@ -143,7 +143,7 @@ def translate_kafka_flags(context: click.Context, path: str, args: Sequence[str]
                 return [*_format_tokens(tokens), word, *reversed(remaining)]
             tokens.append(_Token("", word))
         elif flag in options or not flag.startswith("--"):
-            has_next = _needs_next_word(word, options)
+            has_next = _needs_next_word(word, options) and not _omits_value(options.get(word), remaining)
             if has_next and not remaining:
                 raise click.UsageError(f"Option '{word}' requires an argument.", context)
             tokens.append(_Token(word, remaining.pop() if has_next else None))
@@ -181,6 +181,12 @@ def _needs_next_word(word: str, options: Mapping[str, click.Option]) -> bool:
     flags = [word] if word.startswith("--") else [f"-{letter}" for letter in word[1:]]
     takes_value = [flag in options and not options[flag].is_flag for flag in flags]
     return takes_value[-1] and not any(takes_value[:-1])
+
+
+def _omits_value(option: click.Option | None, remaining: Sequence[str]) -> bool:
+    """Return whether an option with an optional value, such as `status --groups`, was given without one."""
+    has_optional_value = getattr(option, "_flag_needs_value", False)  # click has no public name for this.
+    return has_optional_value and (not remaining or remaining[-1].startswith("-"))
 
 
 def _apply_rule(

@@ -44,6 +44,9 @@ def parsed(line: str) -> dict[str, Any]:
         ("partition elect", "--election-type UNCLEAN --topic t", "--unclean t"),
         ("partition elect", "--election-type PREFERRED --topic t", "t"),
         ("broker unregister", "--id 3", "3"),
+        ("status", "--groups --broker-list h:1", "--groups -b h:1"),
+        ("status", "--broker-list h:1 --groups", "--groups -b h:1"),
+        ("status", "--groups 5 --broker-list h:1", "--groups 5 -b h:1"),
     ],
 )  # fmt: skip
 def test_kafka_flags_mean_the_same_as_native_arguments(command: str, kafka: str, native: str) -> None:
