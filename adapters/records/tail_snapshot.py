@@ -90,6 +90,8 @@ class PartitionerEvidence:
     """The only partition being read because of this evidence, or None if all that the filter allows are read."""
     why_all: str | None = None
     """The reason that all partitions are read although the filter names one key, or None if that is not the case."""
+    integer_bits: int | None = None
+    """The width of the keys, 32 or 64, if the samples look like binary integers, or else None."""
 
 
 @frozen

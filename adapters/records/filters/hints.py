@@ -10,6 +10,7 @@ from typing import Final
 from ktui.adapters.parsing.json_fields import FieldRegexMatch
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.tail_snapshot import PartitionerEvidence
 
 _COLON: Final = re.compile(r"([A-Za-z_][\w.-]*):(?!\\?/\\?/)(\S*)")
 _VERBS: Final = frozenset(("is", "equals", "contains", "like", "between", "exists", "in"))
@@ -22,15 +23,20 @@ def syntax_hint(wanted: Filter) -> str | None:
     return next(_condition_hints(wanted.conditions), None)
 
 
-def numeric_key_hint(wanted: Filter) -> str | None:
-    """Return a hint about `--key-format` if the filter compares the key with a number as text, or else None."""
+def numeric_key_hint(wanted: Filter, evidence: PartitionerEvidence) -> str | None:
+    """Return a hint about `--key-format` if a number was compared as text with keys that may be binary integers."""
+    bits = evidence.integer_bits
+    if evidence.samples and bits is None:
+        return None
+    advice = (
+        "if producers use LongSerializer or IntegerSerializer, use --key with --key-format int64 or int32"
+        if bits is None
+        else f"the sampled keys look like {bits}-bit integers, so use --key with --key-format int{bits}"
+    )
     for condition in wanted.conditions:
         match condition.inner if isinstance(condition, c.DecodedKeyCondition) else condition:
             case c.KeyIs(bytes() as key) if key.removeprefix(b"-").isdigit():
-                return (
-                    f"the key {key.decode()} was compared as text; if producers use LongSerializer or "
-                    "IntegerSerializer, use --key with --key-format int64 or int32"
-                )
+                return f"the key {key.decode()} was compared as text; {advice}"
     return None
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from itertools import islice
 from math import log2
 from typing import Final, NamedTuple
@@ -34,6 +35,8 @@ _KEYS_TO_EXPLAIN: Final = 3_000
 """The number of keys used to explain a mismatch. Hashing them takes a few hundredths of a second."""
 _MAX_COUNTED_KEYS: Final = 64
 """More distinct keys than this add no useful certainty."""
+_INTEGER_BITS: Final = {4: 32, 8: 64}
+"""The widths of the keys of Kafka's IntegerSerializer and LongSerializer, by their size in bytes."""
 
 
 class PartitionerFit(NamedTuple):
@@ -96,6 +99,8 @@ class PartitionerLearner:
         self._viable = list(PARTITIONERS)
         self._pairs: set[tuple[int, bytes]] = set()
         self._keys: set[bytes] = set()
+        self._key_sizes: set[int] = set()
+        self._has_binary_key = False
         self._records_read = 0
         self._keys_sampled = 0
         self._cached_reason: str | None = None
@@ -106,6 +111,11 @@ class PartitionerLearner:
     def keys(self) -> int:
         """Return the number of distinct keys sampled."""
         return len(self._keys)
+
+    def _integer_bits(self) -> int | None:
+        """Return the width of the keys if all have the size of one integer type and some are not text."""
+        is_uniform = self._has_binary_key and len(self._key_sizes) == 1
+        return _INTEGER_BITS.get(min(self._key_sizes)) if is_uniform else None
 
     def observe(self, partition: int, key: bytes | None) -> None:
         """Record that a key was found in a partition.
@@ -121,6 +131,8 @@ class PartitionerLearner:
         if len(self._pairs) < _MAX_RETAINED_SAMPLES:
             self._pairs.add((partition, key))
             self._keys.add(key)
+            self._key_sizes.add(len(key))
+            self._has_binary_key = self._has_binary_key or min(key) < ord(" ")
         self._eliminate_partitioners(partition, key)
 
     def claim_samples(self, records: int) -> int:
@@ -146,7 +158,7 @@ class PartitionerLearner:
 
     def evidence(self, key: bytes) -> PartitionerEvidence:
         """Return the predicted partition of a key, or the reason why all partitions must be read."""
-        base = PartitionerEvidence(samples=self.samples, keys=self.keys)
+        base = PartitionerEvidence(samples=self.samples, keys=self.keys, integer_bits=self._integer_bits())
         if self.count == 1:
             return base
         if self.knows_schemas and is_text_key(key):
@@ -166,7 +178,7 @@ class PartitionerLearner:
             return self._inconclusive(
                 base, f"{names} both match the samples but map this key to different partitions"
             )
-        return PartitionerEvidence(self._viable[0], self.samples, self.keys, partitions.pop())
+        return replace(base, partitioner=self._viable[0], partition=partitions.pop())
 
     def best_fit(self) -> PartitionerFit | None:
         """Return the partitioner that best explains every sample, with today's partition count or one earlier count.
@@ -196,7 +208,7 @@ class PartitionerLearner:
 
     def _inconclusive(self, base: PartitionerEvidence, reason: str) -> PartitionerEvidence:
         """Return evidence that predicts no partition, with the reason."""
-        return PartitionerEvidence(None, base.samples, base.keys, None, reason)
+        return replace(base, why_all=reason)
 
     def _has_enough_keys(self) -> bool:
         """Return whether enough distinct keys were sampled to rule out a match by chance."""

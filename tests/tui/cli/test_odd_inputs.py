@@ -26,6 +26,8 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.filters.conditions import DecodedKeyCondition, KeyIs
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.hints import numeric_key_hint
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.tail_snapshot import PartitionerEvidence
 from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
 from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.groups.changing import _print_offsets
@@ -185,9 +187,35 @@ def test_a_prefixed_star_points_to_the_literal_wildcard() -> None:
 
 
 def test_only_a_number_that_was_searched_as_text_points_to_the_key_format() -> None:
-    assert "--key-format int64" in str(numeric_key_hint(Filter((KeyIs(b"42"),))))
-    assert numeric_key_hint(Filter((DecodedKeyCondition(KeyIs(b"42"), Mock(), Mock()),)))
-    assert numeric_key_hint(Filter((KeyIs(b"c42"), KeyIs((42).to_bytes(8))))) is None
+    number, unsampled = Filter((KeyIs(b"42"),)), PartitionerEvidence()
+    assert str(numeric_key_hint(number, unsampled)).endswith("--key-format int64 or int32")
+    assert str(numeric_key_hint(number, PartitionerEvidence(samples=9, integer_bits=32))).endswith(
+        "format int32"
+    )
+    assert numeric_key_hint(number, PartitionerEvidence(samples=9)) is None
+    assert numeric_key_hint(Filter((DecodedKeyCondition(KeyIs(b"42"), Mock(), Mock()),)), unsampled)
+    assert numeric_key_hint(Filter((KeyIs(b"c42"), KeyIs((42).to_bytes(8)))), unsampled) is None
+
+
+@pytest.mark.parametrize(
+    ("keys", "bits"),
+    [
+        ([(1).to_bytes(8), b"\xff" * 8], 64),
+        ([(1).to_bytes(4)], 32),
+        ([b"12345678", b"order-12"], None),
+        ([(1).to_bytes(8), b"42"], None),
+        ([(1).to_bytes(16)], None),
+        ([], None),
+    ],
+)
+@pytest.mark.parametrize("partitions", [1, 3])
+def test_only_binary_keys_of_one_size_look_like_integers(
+    keys: list[bytes], bits: int | None, partitions: int
+) -> None:
+    learner = PartitionerLearner(partitions)
+    for key in keys:
+        learner.observe(0, key)
+    assert learner.evidence(b"42").integer_bits == bits
 
 
 @pytest.mark.parametrize(

@@ -274,7 +274,8 @@ def _print_summary(engine: ActiveTail, stopped: StopReason, *, as_json: bool) ->
     has_no_matches = view.counts.seen and not view.counts.matched
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
     if has_no_matches and filter_hint is None:
-        filter_hint = numeric_key_hint(view.spec.filter)
+        hints = (numeric_key_hint(view.spec.filter, part.evidence) for part in view.topics or (view,))
+        filter_hint = next(filter(None, hints), None)
     if filter_hint is not None:
         print_error(f"note: {filter_hint}")
     if (found := describe_topic_matches(view)) is not None:
