@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from typing import Final
 
@@ -20,6 +21,7 @@ from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 
 _CSV_COLUMNS: Final = ("name", "value", "source", "sensitive", "read_only")
+_NEGATIVE_INTEGER: Final = re.compile(r"-[1-9][0-9]{0,18}")
 
 
 async def show_configs(
@@ -52,7 +54,7 @@ async def show_configs(
         )
     entries = [_config_document(value, is_documented=is_documented) for value in selected]
     if as_csv:
-        print_csv((*_CSV_COLUMNS, *(("documentation",) if is_documented else ())), entries)
+        print_csv((*_CSV_COLUMNS, *(("documentation",) if is_documented else ())), map(_csv_entry, entries))
         return ExitCode.DONE
     if as_json:
         print_json({"configs": entries})
@@ -90,6 +92,12 @@ def _config_document(value: ConfigValue, *, is_documented: bool) -> dict[str, ob
         "read_only": value.is_read_only,
     }
     return entry | ({"documentation": value.documentation} if is_documented else {})
+
+
+def _csv_entry(entry: dict[str, object]) -> dict[str, object]:
+    """Return the entry with a negative value as a number, so that `retention.ms=-1` is not escaped as a formula."""
+    text = str(entry["value"])
+    return entry | {"value": int(text)} if _NEGATIVE_INTEGER.fullmatch(text) else entry
 
 
 def _config_row(value: ConfigValue, *, is_documented: bool) -> tuple[str, ...]:

@@ -61,6 +61,11 @@ def test_the_list(stub: StubRegistry) -> None:
     assert document(stub, "list") == {
         "subjects": [{"subject": "orders-value", **orders}, {"subject": "shop.Item", **item}]
     }
+    assert run(stub, "list", "--csv").stdout.splitlines() == [
+        "subject,type,versions,compatibility,topic",
+        "orders-value,AVRO,1 2,FULL,orders",
+        "shop.Item,PROTOBUF,1,BACKWARD,",
+    ]
 
 
 def test_names_are_one_question(stub: StubRegistry) -> None:
