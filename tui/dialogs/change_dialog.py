@@ -119,7 +119,6 @@ class ChangeDialog(ConfirmName):
         self._if_refused = if_refused
         self._progress_at = progress_at
         self._typed_text = confirmation.expected
-        self.also_accepted = confirmation.aliases
         self.is_done = False
         self._planning: asyncio.Task[ChangePlan] | None = None
         self._has_waited = False

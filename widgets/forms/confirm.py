@@ -74,8 +74,6 @@ class ConfirmName(Dialog[bool]):
         """
         super().__init__()
         self.expected = expected
-        self.also_accepted: tuple[str, ...] = ()
-        """Other texts that confirm, although the prompt does not show them."""
         self._title = title
         self._action = action
         self._keep_open = keep_open
@@ -112,7 +110,7 @@ class ConfirmName(Dialog[bool]):
     @property
     def name_is_complete(self) -> bool:
         """Return whether the typed name matches the expected name exactly."""
-        return self._typed_name.value in (self.expected, *self.also_accepted)
+        return self._typed_name.value == self.expected
 
     def set_body(self, lines: Sequence[Line]) -> None:
         """Replace the body text and allow confirmation, showing the name input again if `wait` hid it."""
