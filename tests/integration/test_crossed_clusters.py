@@ -88,7 +88,8 @@ KAFKA_OPERATIONS: Final = [
     if not any(w in each.name for w in ("connector", "schema", "compatibility"))
 ]
 NEED_THE_BROKER: Final = (
-    "produce", "send-back", "delete-records", "reset-offsets", "delete-group", "delete-group-offsets",
+    "produce", "send-back", "delete-records", "reset-offsets", "delete-group", "delete-groups",
+    "delete-group-offsets",
 )  # fmt: skip
 """Operations that must be sent to a leader or coordinator, and cannot use the bootstrap connection."""
 READS: Final = (
