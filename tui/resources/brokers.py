@@ -106,7 +106,8 @@ RESOURCE_TYPE: Final = ResourceType(
                "rack awareness, broker.rack, free disk space, kafka version, partition skew"),
         Screen("quorum", "quorum.view.QuorumView", "9", "show the controller quorum", ("controller",),
                words=("controllers",), tab=("Quorum", "Quor"), problems=_QUORUM_PROBLEMS,
-               keywords="active controller, kraft, raft, zookeeper, zk, ensemble, voters, observers, metadata quorum, "
+               keywords="active controller, who is the controller, "
+               "kraft, raft, zookeeper, zk, ensemble, voters, observers, metadata quorum, "
                "metadata log, epoch, migration, quorum status, quorum lag, controller election, controller broker"),
         Screen("broker", "partitions.view.BrokerPartitionsView", "", "show the partitions on one broker",
                ("brokers", "topics"),

@@ -15,6 +15,7 @@ FIRST_RESULT = {
     "partitions": ("isr", "in sync replicas"),
     "problems": ("urp", "under replicated", "txn"),
     "brokers": ("disk", "disk usage"),
+    "quorum": ("who is the controller",),
     "topics": ("bytes", "topics", "retention"),
     "edit-config": ("config", "retention.ms", "update settings"),
     "clusters": ("ctx",),
