@@ -10,7 +10,6 @@ from typing import Final
 from ktui.adapters.parsing.json_fields import FieldRegexMatch
 from ktui.adapters.records.filters import conditions as c
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.tail_snapshot import PartitionerEvidence
 
 _COLON: Final = re.compile(r"([A-Za-z_][\w.-]*):(?!\\?/\\?/)(\S*)")
 _VERBS: Final = frozenset(("is", "equals", "contains", "like", "between", "exists", "in"))
@@ -23,10 +22,12 @@ def syntax_hint(wanted: Filter) -> str | None:
     return next(_condition_hints(wanted.conditions), None)
 
 
-def numeric_key_hint(wanted: Filter, evidence: PartitionerEvidence) -> str | None:
-    """Return a hint about `--key-format` if a number was compared as text with keys that may be binary integers."""
-    bits = evidence.integer_bits
-    if evidence.samples and bits is None:
+def numeric_key_hint(wanted: Filter, *, samples: int, bits: int | None) -> str | None:
+    """Return a hint about `--key-format` if a number was compared as text with keys that may be binary integers.
+
+    `bits` is the width of the sampled keys, or None if they do not look like integers.
+    """
+    if samples and bits is None:
         return None
     advice = (
         "if producers use LongSerializer or IntegerSerializer, use --key with --key-format int64 or int32"

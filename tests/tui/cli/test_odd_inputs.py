@@ -27,7 +27,6 @@ from ktui.adapters.records.filters.conditions import DecodedKeyCondition, KeyIs
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.hints import numeric_key_hint
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
-from ktui.adapters.records.tail_snapshot import PartitionerEvidence
 from ktui.adapters.records.writing.lines import JsonLineParser, TextLineParser
 from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.groups.changing import _print_offsets
@@ -187,14 +186,14 @@ def test_a_prefixed_star_points_to_the_literal_wildcard() -> None:
 
 
 def test_only_a_number_that_was_searched_as_text_points_to_the_key_format() -> None:
-    number, unsampled = Filter((KeyIs(b"42"),)), PartitionerEvidence()
-    assert str(numeric_key_hint(number, unsampled)).endswith("--key-format int64 or int32")
-    assert str(numeric_key_hint(number, PartitionerEvidence(samples=9, integer_bits=32))).endswith(
-        "format int32"
+    number = Filter((KeyIs(b"42"),))
+    assert str(numeric_key_hint(number, samples=0, bits=None)).endswith("--key-format int64 or int32")
+    assert str(numeric_key_hint(number, samples=9, bits=32)).endswith("format int32")
+    assert numeric_key_hint(number, samples=9, bits=None) is None
+    assert numeric_key_hint(
+        Filter((DecodedKeyCondition(KeyIs(b"42"), Mock(), Mock()),)), samples=0, bits=None
     )
-    assert numeric_key_hint(number, PartitionerEvidence(samples=9)) is None
-    assert numeric_key_hint(Filter((DecodedKeyCondition(KeyIs(b"42"), Mock(), Mock()),)), unsampled)
-    assert numeric_key_hint(Filter((KeyIs(b"c42"), KeyIs((42).to_bytes(8)))), unsampled) is None
+    assert numeric_key_hint(Filter((KeyIs(b"c42"), KeyIs((42).to_bytes(8)))), samples=0, bits=None) is None
 
 
 @pytest.mark.parametrize(

@@ -274,7 +274,11 @@ def _print_summary(engine: ActiveTail, stopped: StopReason, *, as_json: bool) ->
     has_no_matches = view.counts.seen and not view.counts.matched
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
     if has_no_matches and filter_hint is None:
-        hints = (numeric_key_hint(view.spec.filter, part.evidence) for part in view.topics or (view,))
+        evidence = (part.evidence for part in view.topics or (view,))
+        hints = (
+            numeric_key_hint(view.spec.filter, samples=each.samples, bits=each.integer_bits)
+            for each in evidence
+        )
         filter_hint = next(filter(None, hints), None)
     if filter_hint is not None:
         print_error(f"note: {filter_hint}")
