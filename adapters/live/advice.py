@@ -131,6 +131,16 @@ def connection_advice(
     return _match_advice(reason) or _ADVICE_BY_STEP[step]
 
 
+def controller_advice(step: ConnectStep, reason: str) -> str:
+    """Return a suggested fix for a failed connection to a KRaft controller."""
+    if step is ConnectStep.CONNECT:
+        return _match_advice(reason) or "check the port and the firewall, and that the controller is running"
+    advice = connection_advice(step, reason)
+    if step is ConnectStep.NAME:
+        return advice
+    return f"{advice}. If controllers need other settings than brokers, use --controller-command-config"
+
+
 def zookeeper_advice(error: ZooKeeperConnectError) -> str:
     """Return a suggested fix for a failed ZooKeeper connection."""
     return _match_advice(error.reason, _ZOOKEEPER_ADVICE_BY_TEXT) or _ZOOKEEPER_ADVICE_BY_STEP[error.step]

@@ -125,7 +125,7 @@ DiagnosticResult = ConnectionCheck | ClusterPermissionsCheck | ClientCertificate
 async def diagnose_cluster(
     target: ConnectionConfig, cluster_id: str | None = None
 ) -> AsyncIterator[DiagnosticResult]:
-    """Yield checks of the client certificate, bootstrap addresses, cluster permissions and advertised brokers.
+    """Yield checks of the client certificate, bootstrap addresses, cluster permissions, brokers and controllers.
 
     All addresses must lead to the same cluster: the configured one, else `cluster_id` (from ZooKeeper), else
     that of the first bootstrap address that reports an ID. Raises ConfigError if the settings are invalid.
@@ -164,7 +164,7 @@ async def diagnose_cluster(
             )
         ):
             yield _with_mismatch(replace(check, also_at=also_at), identity)
-        for check in await _foreign_controllers(target, pool, identity):
+        for check in await _check_controllers(target, pool, identity):
             yield check
     finally:
         await pool.close()
@@ -176,17 +176,15 @@ def _with_mismatch(check: ConnectionCheck, identity: ClusterIdentity) -> Connect
     return check if mismatch is None else replace(check, mismatch=mismatch)
 
 
-async def _foreign_controllers(
+async def _check_controllers(
     target: ConnectionConfig, pool: BrokerPool, identity: ClusterIdentity
 ) -> list[ConnectionCheck]:
-    """Return the checks of the configured controllers that belong to another cluster."""
+    """Test the configured controllers. The release is left out, because it is inferred from a broker's APIs."""
     if not target.bootstrap_controllers:
         return []
     opener = pool.opener_for(target.security_for_controllers() or pool.security)
     checks = await _check_addresses(CONTROLLER, target.bootstrap_controllers, opener, target.timeout_s)
-    return [
-        check for check in (_with_mismatch(check, identity) for check in checks) if check.mismatch is not None
-    ]
+    return [_with_mismatch(replace(check, release=None, mode=Mode.UNKNOWN), identity) for check in checks]
 
 
 async def check_connection(

@@ -18,9 +18,14 @@ from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.live.advice import connection_advice
-from ktui.adapters.live.diagnostics import ClientCertificateCheck, ConnectionCheck, DiagnosticResult
+from ktui.adapters.common.errors import AdapterError, ConnectStep
+from ktui.adapters.live.advice import connection_advice, controller_advice
+from ktui.adapters.live.diagnostics import (
+    CONTROLLER,
+    ClientCertificateCheck,
+    ConnectionCheck,
+    DiagnosticResult,
+)
 from ktui.tui.actions.permissions import MONITORING_PERMISSIONS, READ_ACCESS
 from ktui.tui.cli.colour import colourise
 from ktui.tui.cli.log import default_log_path
@@ -158,14 +163,20 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
     )
     yield f"{prefix}: {passed}{failed}"
     if attempt.failed is not None:
-        hint = connection_advice(
-            attempt.failed,
-            attempt.reason or "",
-            is_advertised=attempt.is_advertised,
-            address=str(attempt.address),
-            also_at=None if attempt.also_at is None else str(attempt.also_at),
-        )
-        yield f"  {'':<10} hint: {safe(hint)}"
+        yield f"  {'':<10} hint: {safe(_advice(attempt, attempt.failed))}"
+
+
+def _advice(attempt: ConnectionCheck, step: ConnectStep) -> str:
+    """Return a suggested fix for the step at which a connection attempt failed."""
+    if attempt.what == CONTROLLER:
+        return controller_advice(step, attempt.reason or "")
+    return connection_advice(
+        step,
+        attempt.reason or "",
+        is_advertised=attempt.is_advertised,
+        address=str(attempt.address),
+        also_at=None if attempt.also_at is None else str(attempt.also_at),
+    )
 
 
 def _format_certificate(lifetime: CertificateValidity, is_coloured: bool) -> str:

@@ -46,6 +46,15 @@ def test_controllers_alone_are_not_called_well() -> None:
     assert "Add -b HOST:PORT" in done.stdout
 
 
+def test_a_controller_that_cannot_be_reached_is_a_failure() -> None:
+    controller = closed_port()
+    with Foreign() as server:
+        done = ktui("doctor", "-b", str(server.address), "--bootstrap-controller", str(controller))
+    assert done.returncode == 2
+    assert f"controller {controller}: name ok, connect failed: " in done.stdout
+    assert "that the controller is running" in done.stdout
+
+
 async def test_a_name_that_does_not_resolve_is_the_first_step() -> None:
     told = await check_connection("bootstrap", Address("nowhere.invalid", 9092), PLAINTEXT, timeout_s=5)
     assert (told.failed, told.steps) == (ConnectStep.NAME, ())
