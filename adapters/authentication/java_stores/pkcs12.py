@@ -98,8 +98,8 @@ def _parse_bag(bag: Element) -> _Bag:
 def _pair_bags(bags: Sequence[_Bag]) -> JavaStore:
     """Give each key its certificate chain, and collect the trusted certificates.
 
-    Java trusts only certificates with its own attribute, which OpenSSL does not write. A certificate that is in no
-    key's chain has no other purpose, so it is trusted too.
+    Java trusts only certificates with its own attribute, which OpenSSL does not write. If a store has no key and no
+    such certificate, it can only be a truststore from another tool, so all its certificates are trusted.
     """
     certificates = [(bag, parse_certificate(bag.value)) for bag in bags if bag.kind == _CERTIFICATE_BAG]
     key_bags = [bag for bag in bags if bag.kind != _CERTIFICATE_BAG]
@@ -112,10 +112,8 @@ def _pair_bags(bags: Sequence[_Bag]) -> JavaStore:
         for number, bag in enumerate(key_bags, 1)
         if (leaf := by_key_id.get(bag.key_id) or by_alias.get(bag.alias) or first)
     ]
-    chained = {certificate for key in keys for certificate in key.chain}
-    trusted = (
-        certificate for bag, certificate in certificates if bag.is_trusted or certificate not in chained
-    )
+    trusts_all = not key_bags and not any(bag.is_trusted for bag in bags)
+    trusted = (certificate for bag, certificate in certificates if bag.is_trusted or trusts_all)
     return JavaStore(tuple(keys), tuple(trusted))
 
 

@@ -1,6 +1,7 @@
 """Converts a JKS or PKCS12 store to PEM text: its trusted certificates, or one private key and its chain.
 
-Results are cached by the store's content, because settings are read more than once and key derivation is slow.
+Results and failures are cached by the store's content, because key derivation is slow. A certificate that is about to
+expire is reloaded for every new connection, on the event loop.
 """
 
 from __future__ import annotations
@@ -9,10 +10,11 @@ import base64
 import re
 import ssl
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from copy import copy
 from functools import cache, lru_cache
-from typing import Final
+from typing import Final, TypeVar
 
 from ktui.adapters.authentication.certificate_validity import parse_validity
 from ktui.adapters.authentication.der import SEQUENCE, DerError, parse_der
@@ -31,6 +33,9 @@ from ktui.adapters.authentication.java_stores.model import (
 from ktui.adapters.authentication.java_stores.pkcs12 import parse_pkcs12
 from ktui.adapters.common.secret import Secret
 from ktui.frozen import frozen
+
+K = TypeVar("K", bound=Hashable)
+T = TypeVar("T")
 
 _CERTIFICATE_BODY: Final = re.compile(r"BEGIN CERTIFICATE-{5}([^-]*)")
 _EXTENSIONS_TAG: Final = 0xA3
@@ -91,17 +96,40 @@ def _reporting_damage() -> Iterator[None]:
         raise StoreError(f"is damaged: {error}") from None
 
 
-@lru_cache(maxsize=_CACHED_STORES)
+def _cached(read: Callable[[K, Secret | None], T]) -> Callable[[K, Secret | None], T]:
+    """Cache a function's results and the StoreErrors that it raises."""
+
+    @lru_cache(maxsize=_CACHED_STORES)
+    def outcome(content: K, password: Secret | None) -> T | StoreError:
+        try:
+            return read(content, password)
+        except StoreError as error:
+            return copy(error)  # A copy has no traceback, which would keep the parsed store in memory.
+
+    def cached(content: K, password: Secret | None) -> T:
+        if isinstance(result := outcome(content, password), StoreError):
+            raise copy(result)
+        return result
+
+    return cached
+
+
 def _open_store(data: bytes, password: Secret | None) -> JavaStore:
-    """Parse a store of either format. Raises StoreError."""
+    """Check a store's size, so that an oversized one is not cached, and parse it. Raises StoreError."""
     if len(data) > MAX_STORE_BYTES:
         raise StoreError(f"is larger than {MAX_STORE_BYTES >> 20} MiB, which is the limit")
+    return _parse_store(data, password)
+
+
+@_cached
+def _parse_store(data: bytes, password: Secret | None) -> JavaStore:
+    """Parse a store of either format. Raises StoreError."""
     parse = parse_pkcs12 if data[0] == SEQUENCE else parse_jks
     with _reporting_damage():
         return parse(data, password.reveal() if password else None)
 
 
-@lru_cache(maxsize=_CACHED_STORES)
+@_cached
 def _decrypt_first(keys: tuple[KeyEntry, ...], password: Secret | None) -> tuple[KeyEntry, Secret]:
     """Return the first key that the password decrypts, and that key with its chain as PEM. Raises StoreError."""
     budget = WorkBudget()

@@ -102,6 +102,14 @@ def test_a_keystore_used_as_a_truststore_trusts_its_own_certificate_but_not_the_
     assert trusted != CA
 
 
+def test_other_certificates_next_to_a_key_are_not_trusted(tmp_path: Path) -> None:
+    file, client = tmp_path / "key.p12", CERTIFICATES / "client.pem"
+    command = ["openssl", "pkcs12", "-export", "-passout", f"pass:{PASSWORD}", "-out", str(file)]
+    subprocess.run([*command, "-in", str(client), "-certfile", str(STORES / "ca.pem")], check=True)
+    trusted = settings(truststore(file)).trusted or ""
+    assert (trusted.count("BEGIN"), CA in trusted) == (1, False)
+
+
 @pytest.mark.parametrize("name", ["several.jks", "several.p12"])
 def test_the_chosen_key_is_named_and_an_alias_overrides_it(name: str) -> None:
     stores = (keystore(STORES / name), truststore(STORES / "trust.jks"))
@@ -351,8 +359,17 @@ def test_the_iteration_limit_covers_encrypted_certificates_and_keys(
     file.write_bytes((STORES / "several.p12").read_bytes() + b"not cached")
     monkeypatch.setattr(model, "MAX_ITERATIONS", 19_999)
     assert "needs more than 19,999 iterations" in error_of(keystore(file))
+    file.write_bytes(file.read_bytes() + b" again")
     monkeypatch.setattr(model, "MAX_ITERATIONS", 20_000)
     assert "needs more than 20,000 iterations" in error_of(keystore(file), "ssl.key.password=wrong")
+
+
+@pytest.mark.parametrize("setting", ["ssl.keystore.password", "ssl.key.password"])
+def test_a_failure_is_not_derived_twice(setting: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    lines = (keystore(STORES / "rsa.p12"), f"{setting}=outdated")
+    first = error_of(*lines)
+    monkeypatch.setattr(model, "MAX_ITERATIONS", 0)
+    assert error_of(*lines) == first
 
 
 def mutations(data: bytes, rng: random.Random, count: int) -> Iterator[bytes]:
