@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
@@ -133,9 +134,8 @@ class ConnectForm(FormScreen):
             if found != {"address": values["address"]}:
                 await self._fill_fields(found)
                 values = {**values, **found}
-            detected = await detect_security(
-                values["address"], form_tls_settings(values), self._via, timeout_s=DETECTION_TIMEOUT_S
-            )
+            tls = await asyncio.to_thread(form_tls_settings, values)  # Decrypting a store can take seconds.
+            detected = await detect_security(values["address"], tls, self._via, timeout_s=DETECTION_TIMEOUT_S)
             if detected.mechanisms and (missing := self._request_credentials(values, detected)):
                 return missing
             cluster = build_entered_cluster(values, detected, self._via)

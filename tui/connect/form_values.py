@@ -27,6 +27,7 @@ CA_CERTIFICATE: Final = FieldSpec("ca", "CA certificate", hint="path to a PEM, J
 CERTIFICATE: Final = FieldSpec(
     "certificate", "Client certificate", hint="PEM, JKS or PKCS12 file with the private key"
 )
+KEY_ALIAS: Final = FieldSpec("alias", "Key alias", hint="the key to use if the keystore has several")
 STORE_PASSWORDS: Final = {
     "ssl.truststore.password": FieldSpec("truststore_password", "Truststore password", kind=FieldKind.SECRET),
     "ssl.keystore.password": FieldSpec("keystore_password", "Keystore password", kind=FieldKind.SECRET),
@@ -64,7 +65,7 @@ def credential_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
 def prefilled_fields(found: Mapping[str, str]) -> tuple[FieldSpec, ...]:
     """Return the form fields for the values that were extracted from pasted text, with those values filled in."""
     login = credential_fields(PASSWORD_MECHANISMS) if "user" in found else ()
-    specs = (ADDRESS, CA_CERTIFICATE, CERTIFICATE, *STORE_PASSWORDS.values(), *login)
+    specs = (ADDRESS, CA_CERTIFICATE, CERTIFICATE, KEY_ALIAS, *STORE_PASSWORDS.values(), *login)
     return tuple(replace(spec, value=found[spec.key]) for spec in specs if spec.key in found)
 
 
@@ -147,6 +148,8 @@ def _tls_properties(values: Mapping[str, str]) -> dict[str, str]:
         if file := values.get(key, "").strip():
             # In a profile, a relative path would be resolved against the configuration file's directory.
             settings[setting] = str(_as_config_table({}).resolve_path(file).absolute())
+    if alias := values.get(KEY_ALIAS.key, "").strip():
+        settings["ssl.keystore.alias"] = alias
     return settings
 
 

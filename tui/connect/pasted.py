@@ -39,6 +39,7 @@ _STORE_SETTINGS: Final = {
     "ca": ("ssl.ca.location", "ssl.truststore.location"),
     "truststore_password": ("ssl.truststore.password",),
     "certificate": ("ssl.keystore.location",),
+    "alias": ("ssl.keystore.alias",),
     "keystore_password": ("ssl.keystore.password",),
     "key_password": ("ssl.key.password",),
 }

@@ -93,6 +93,14 @@ def test_pasted_store_passwords_reach_the_target_and_never_the_file(tmp_path: Pa
     assert file.read_text().count('.password" = { prompt = true }') == 3
 
 
+def test_a_pasted_alias_chooses_the_key() -> None:
+    values = parse_connection_text(f"bootstrap.servers=a:1\n{VARIANTS['pkcs12-alias'].properties()}")
+    assert {spec.key for spec in prefilled_fields(values)} == set(values)
+    assert form_tls_settings(values).key_choice == ""
+    entered = build_entered_cluster(values, DetectedSecurity(BROKERS, has_tls=True))
+    assert entered.settings["client"]["ssl.keystore.alias"] == "EC"
+
+
 def test_every_mechanism_that_is_offered_can_be_used() -> None:
     (mechanism,) = (spec for spec in credential_fields(PASSWORD_MECHANISMS) if spec.key == "mechanism")
     for each in mechanism.choices:
