@@ -17,8 +17,8 @@ def advertised_address_advice(advertised: str, bootstrap: str | None = None) -> 
     """
     if bootstrap is not None:
         return (
-            f"set {address_mapping(advertised, bootstrap)} in a profile, or advertise {bootstrap} in the "
-            "broker's advertised.listeners"
+            f"set {address_mapping(advertised, bootstrap)} in a profile, or give the broker another listener "
+            f"that advertises {bootstrap} (advertised.listeners)"
         )
     return (
         "if this address is only reachable inside the cluster's network, connect through a host there with --via "
