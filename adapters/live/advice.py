@@ -138,7 +138,7 @@ def controller_advice(step: ConnectStep, reason: str) -> str:
     advice = connection_advice(step, reason)
     if step is ConnectStep.NAME:
         return advice
-    return f"{advice}. If controllers need other settings than brokers, use --controller-command-config"
+    return f"{advice}. If the controllers need their own settings, use --controller-command-config"
 
 
 def zookeeper_advice(error: ZooKeeperConnectError) -> str:
