@@ -34,6 +34,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import NO_LEADER, partitions
 from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoError, RequestError
+from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from ktui.frozen import frozen
@@ -85,7 +86,9 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
 
     def command_args(self, change: ElectUnclean) -> tuple[str, ...]:
         selection = (
-            partition_args({change.topic: change.partitions}) if change.partitions else (change.topic,)
+            partition_args({change.topic: change.partitions})
+            if change.partitions
+            else (Positional(change.topic),)
         )
         return ("partition", "elect", "--unclean", *selection, "--execute", "--confirm", change.topic)
 
