@@ -61,6 +61,8 @@ def plan_warnings(
         yield f"{topic} holds Kafka's own state. Committed offsets or transactions may revert to an earlier state."
     yield from _limited([text for forecast in electable for text in _candidate_warnings(topic, forecast)])
     yield from group_warnings(topic, electable)
+    if any(forecast.records_lost for forecast in electable):
+        yield "The loss is counted in offsets, which include transaction markers and compacted or expired records."
     if not knows_all_groups:
         yield "Some consumer groups could not be checked, so more groups may have offsets past the new end."
 
