@@ -13,7 +13,7 @@ from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from time import monotonic
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from ktui.adapters.client.connections.reasons import UnexpectedBytesError
 from ktui.aliases import method_aliases
@@ -103,10 +103,17 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
         """The time at which the first of those bytes arrived."""
         self._has_stray_bytes = False
         self._low_water: ReceiveLowWaterMark | None = None
+        self._made: asyncio.BaseTransport | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         super().connection_made(transport)
         self._low_water = ReceiveLowWaterMark(transport)
+        self._made = transport
+
+    def abort(self) -> None:
+        """Drop the connection at once, if it has been made."""
+        if self._made is not None:
+            cast("asyncio.Transport", self._made).abort()
 
     def get_buffer(self, sizehint: int) -> memoryview:
         """Return the free part of the receive buffer, growing it first if the current frame needs more."""

@@ -123,6 +123,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             sock.close()
             raise await self._explained(error) from None
         except BaseException:
+            # After a late cancellation, asyncio is still closing TLS gracefully and owns the descriptor.
+            protocol.abort()
             sock.close()
             raise
         tls: ssl.SSLObject | None = transport.get_extra_info("ssl_object")

@@ -6,6 +6,7 @@ import asyncio
 import socket
 import ssl
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -13,8 +14,10 @@ from ktui.adapters.authentication.certificate_validity import CertificateValidit
 from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.frame_reader import FrameReader
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.connections.resolve import Resolver
+from ktui.adapters.client.connections.transport import Transport
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectionLostError, ConnectStep
 from tests.adapters.client.connections.stub import METADATA, Stub, running, speaking
@@ -181,3 +184,30 @@ def test_stores_that_cannot_be_used(properties: str, reason: str) -> None:
         connector(properties)
     assert "wrong" not in str(caught.value)
     assert str(caught.value).startswith("client.properties: ")
+
+
+async def test_cancelling_just_after_the_handshake_frees_the_descriptor(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """A socket that is closed under its transport makes every later connection with that descriptor fail."""
+    stub, connection_made = Stub(tls=server()), FrameReader.connection_made
+    async with running(stub):
+        opening = asyncio.ensure_future(connector(TRUST).open(stub.address, timeout_s=5))
+        handshakes: list[asyncio.Task[Any] | None] = []
+        handshake = Transport.handshake
+
+        async def remember_task(self: Transport, *arguments: Any) -> None:
+            handshakes.append(asyncio.current_task())
+            await handshake(self, *arguments)
+
+        def cancel_when_made(self: FrameReader, transport: asyncio.BaseTransport) -> None:
+            connection_made(self, transport)
+            assert handshakes[0] is not None
+            handshakes[0].cancel()
+
+        with monkeypatch.context() as patch:
+            patch.setattr(Transport, "handshake", remember_task)
+            patch.setattr(FrameReader, "connection_made", cancel_when_made)
+            await asyncio.wait([opening])
+        assert opening.cancelled()
+        (await connector(TRUST).open(stub.address, timeout_s=5)).abort()
