@@ -34,3 +34,4 @@ class ScreenName(StrEnum):
     CONNECTORS = "connectors"
     CONNECTOR = "connector"
     SCHEMAS = "schemas"
+    TRANSACTIONS = "transactions"

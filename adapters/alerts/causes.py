@@ -14,8 +14,9 @@ from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.problems.model import Problem, ProblemKind, Severity, problem_key
+from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind, Severity, problem_key
 from ktui.adapters.timeline.kinds import EventKind as Step
+from ktui.adapters.transactions.model import TRANSACTIONS
 
 Annotate = Callable[[Problem], Mapping[str, str]]
 """A function that returns the alert annotations for a problem."""
@@ -34,6 +35,8 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.CONTROLLER_MISSING: 60,
     ProblemKind.CONNECTOR_FAILED: 60,
     ProblemKind.TASK_FAILED: 60,
+    ProblemKind.HANGING_TRANSACTION: 60,
+    ProblemKind.LATE_TRANSACTION: 60,
     ProblemKind.UNDER_REPLICATED: 300,
     ProblemKind.DISK_FULL: 300,
     ProblemKind.INTERNAL_TOPIC_MISSING: 300,
@@ -53,6 +56,7 @@ PARTS: Final[Mapping[str, tuple[str, ...]]] = {
     "topics": ("topics", "some topics", MIN_ISR),
     "groups": ("groups",),
     "connectors": ("connectors",),
+    TRANSACTIONS: (TRANSACTIONS,),
 }
 """The parts that have a `watcher-blind` alert of their own, with the gaps in `not_known` that raise it."""
 
@@ -60,6 +64,7 @@ _BROKER_KINDS: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
 _EXPLAINS_GAP: Final[Mapping[str, tuple[ProblemKind, ...]]] = {
     "topics": (ProblemKind.ZOOKEEPER_UNREACHABLE,),
     "groups": _BROKER_KINDS,
+    TRANSACTIONS: _BROKER_KINDS,
 }
 """The problems that explain missing data: ZooKeeper stores topic configs, and a group needs its coordinator."""
 _DISK_KINDS: Final = (ProblemKind.LOG_DIRECTORY_FAILED, ProblemKind.DISK_FULL)
@@ -175,7 +180,7 @@ def partly_blind_sightings(picture: ClusterState) -> Iterator[Sighting]:
 
 
 def _missing_data_reason(part: str, state: ClusterState) -> str:
-    """Return the first known reason why the data for a part (topics, groups or connectors) is incomplete."""
+    """Return the first known reason why the data for one of the `PARTS` is incomplete."""
     groups, snapshot = state.groups, state.snapshot
     reasons: Mapping[str, list[str | None]] = {
         "topics": [
@@ -191,6 +196,7 @@ def _missing_data_reason(part: str, state: ClusterState) -> str:
             *(item.reason for item in groups.details.values()),
         ],
         "connectors": [state.connectors.reason],
+        TRANSACTIONS: [fault.reason for fault in state.transactions.faults],
     }
     return next(filter(None, reasons[part]), NO_RESPONSE_YET)
 
@@ -215,6 +221,8 @@ def is_confirmed_recovered(
         )
     if kind in _CONNECTOR_KINDS:
         return "connectors" not in not_known
+    if kind in TRANSACTION_KINDS:
+        return subject not in hidden and picture.transactions.is_clear(subject)
     if kind == ProblemKind.NO_CONTROLLER:
         return snapshot.controller is not None
     if kind == ProblemKind.CONTROLLER_MISSING:

@@ -32,6 +32,12 @@ class SubjectKind(StrEnum):
     USER = "user"
     CONNECTOR = "connector"
     SCHEMA = "schema"
+    TRANSACTIONAL_ID = "transactional ID"
+
+    @property
+    def resource_type(self) -> str:
+        """Return the name as ACLs spell it, such as `Topic` or `TransactionalId`."""
+        return self.value.title().replace(" ", "")
 
 
 @frozen
@@ -107,7 +113,7 @@ class PermissionTemplate:
     @property
     def text(self) -> str:
         """Return a description such as `Create on Topic, or Create on Cluster`."""
-        own = f"{self.operation} on {self.kind.value.title()}"
+        own = f"{self.operation} on {self.kind.resource_type}"
         return f"{own}, or {self.operation} on Cluster" if self.or_on_cluster else own
 
     def requirements_for(self, names: Iterable[str]) -> tuple[PermissionRequirement, ...]:

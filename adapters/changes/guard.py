@@ -33,6 +33,7 @@ class GuardName(StrEnum):
     PROTECTED = "protected"
     PERMISSION = "no-permission"
     NAME = "name-not-confirmed"
+    NOT_HANGING = "not-hanging"
     SAVE = "definition-not-saved"
     AUDIT = "no-audit"
     OUTDATED = "plan-outdated"

@@ -32,6 +32,7 @@ from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.produce import is_authorized_for
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.model import Mode
@@ -233,8 +234,9 @@ class BrokerAdmin:
         return False if response.code in (0, ErrorCode.POLICY_VIOLATION) else None
 
     async def authorized_operations(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
-        """Return the principal's authorized operations on the cluster, a group or a topic, or None if they are
-        unknown.
+        """Return the principal's authorized operations on a resource, or None if they are unknown.
+
+        On a transactional ID, only Write is checked.
         """
         if kind is SubjectKind.CLUSTER:
             # Without Describe on the cluster, the broker reports no operations, whatever the ACLs allow.
@@ -242,6 +244,10 @@ class BrokerAdmin:
             return (await self.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)).operations or None
         if kind is SubjectKind.GROUP:
             return await self._group_operations(name)
+        if kind is SubjectKind.TRANSACTIONAL_ID:
+            probe = partial(is_authorized_for, transactional_id=name)
+            may_write = await self.client.on_any_broker(ApiKey.INIT_PRODUCER_ID, probe)
+            return frozenset({AclOperation.WRITE} if may_write else ())
         if kind is not SubjectKind.TOPIC or topic_name_error(name) is not None:
             return None
         raw = await self.client.on_any_broker(

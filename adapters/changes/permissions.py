@@ -16,6 +16,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 _ERROR_CODES: Final = {
     SubjectKind.TOPIC: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     SubjectKind.GROUP: ErrorCode.GROUP_AUTHORIZATION_FAILED,
+    SubjectKind.TRANSACTIONAL_ID: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
 }
 _Resource = tuple[SubjectKind, str]
 _Granted = dict[_Resource, frozenset[AclOperation] | None]

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.operations.abort_transaction import AbortTransactionOperation
 from ktui.adapters.changes.operations.add_partitions import AddPartitionsOperation
 from ktui.adapters.changes.operations.alter_config import AlterConfigOperation
 from ktui.adapters.changes.operations.alter_configs import AlterConfigsOperation
@@ -28,6 +29,7 @@ from ktui.adapters.changes.operations.delete_user import DeleteUserOperation
 from ktui.adapters.changes.operations.edit_connector import EditConnectorOperation
 from ktui.adapters.changes.operations.elect_leaders import ElectLeadersOperation
 from ktui.adapters.changes.operations.elect_unclean import ElectUncleanOperation
+from ktui.adapters.changes.operations.fence_producer import FenceProducerOperation
 from ktui.adapters.changes.operations.pause_connector import PauseConnectorOperation
 from ktui.adapters.changes.operations.produce import ProduceOperation
 from ktui.adapters.changes.operations.reassign import ReassignOperation
@@ -66,6 +68,8 @@ OPERATIONS: Final[tuple[Operation[Any], ...]] = (
     DeleteGroupOperation(),
     DeleteGroupsOperation(),
     DeleteGroupOffsetsOperation(),
+    AbortTransactionOperation(),
+    FenceProducerOperation(),
     CreateAclsOperation(),
     DeleteAclsOperation(),
     SetQuotaOperation(),

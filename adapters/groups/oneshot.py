@@ -99,6 +99,13 @@ class GroupReader(GroupLister):
         self._report_hidden_offsets(store.view.details.values())
         return store.view.details
 
+    async def committed_offsets(self, groups: Sequence[GroupListing]) -> Mapping[str, GroupDetail]:
+        """Return the members, offsets and lag of the groups by name, without reading records for their time lag."""
+        store = GroupStore()
+        store.in_sight = frozenset(group.name for group in groups)
+        await self._poll(groups, store)
+        return store.view.details
+
     async def _load_commit_patterns(self, store: GroupStore, until: float) -> None:
         """Read the commit patterns of as many queued groups as possible before the deadline `until`."""
         self._pattern_queue.offer(store.view.details.values())

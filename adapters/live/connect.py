@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from ktui.adapters.groups.poller import GroupPoller
     from ktui.adapters.live.state_publisher import StatePublisher
     from ktui.adapters.metadata_log.source import MetadataLogSource
+    from ktui.adapters.transactions.poller import TransactionPoller
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
     Maker = TypeVar("Maker", bound=SnapshotPublisher, default=StatePublisher)
@@ -142,6 +143,19 @@ class LiveCluster(Generic[Maker]):
         )
 
     @cached_property
+    def transactions(self) -> TransactionPoller:
+        """Return the poller that scans the cluster for hanging transactions."""
+        from ktui.adapters.transactions.poller import TransactionPoller
+
+        return TransactionPoller(
+            self.pool,
+            self.pictures.snapshot,
+            self.pictures.take_transactions,
+            timeout_s=self.target.timeout_s,
+            must_wait_s=self.poll.state.must_wait_s,
+        )
+
+    @cached_property
     def connectors(self) -> ConnectorPollerGroup | None:
         """Return the connector watcher, or None if no Connect worker is configured."""
         if not self.target.connect:
@@ -166,12 +180,14 @@ class LiveCluster(Generic[Maker]):
         return await read_state_times(self.pool, snapshot.topics, connectors) if snapshot.is_loaded else None
 
     async def run(self, *, with_groups: bool = False, with_connectors: bool = False) -> None:
-        """Run all sources until cancelled, and restart those that fail."""
+        """Run all sources until cancelled, and restart those that fail. `with_groups` includes transactions."""
         async with asyncio.TaskGroup() as tasks:
             for source in self.sources:
                 tasks.create_task(_run_source(self, source), name=f"source {source.name}")
             if with_groups:
                 tasks.create_task(supervise_watch("groups", self.groups.run, self.pictures), name="groups")
+                watch = supervise_watch("transactions", self.transactions.run, self.pictures)
+                tasks.create_task(watch, name="transactions")
             if with_connectors and self.connectors is not None:
                 watch = supervise_watch("connectors", self.connectors.run, self.pictures)
                 tasks.create_task(watch, name="connectors")
@@ -179,7 +195,7 @@ class LiveCluster(Generic[Maker]):
     def set_pace(self, pace: float) -> None:
         """Multiply every polling period by `pace`. A value of 1 restores the defaults."""
         self.poll.set_pace(pace)
-        self.groups.pace = pace
+        self.groups.pace = self.transactions.pace = pace
         if self.connectors is not None:
             self.connectors.set_pace(pace)
         if self.zookeeper is not None:

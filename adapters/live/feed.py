@@ -114,6 +114,7 @@ class Feed:
         for source in self.cluster.sources:
             self._call_on_loop(source.refresh)
         self._call_on_loop(self.cluster.groups.refresh)
+        self._call_on_loop(lambda: self.cluster.transactions.refresh())
 
     def retry_now(self) -> None:
         """Reconnect immediately, and retry failed authentication."""

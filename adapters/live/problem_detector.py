@@ -1,4 +1,4 @@
-"""Runs the problem checks for the cluster, groups and connectors, and merges the results into one list."""
+"""Runs the problem checks for the cluster, groups, connectors and transactions, and merges the results."""
 
 from __future__ import annotations
 
@@ -41,6 +41,8 @@ from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
+from ktui.adapters.transactions.model import NOT_SCANNED, TRANSACTIONS, TransactionsSnapshot
+from ktui.adapters.transactions.problems import TransactionProblems
 from ktui.aliases import method_aliases
 
 TIME_DEPENDENT_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
@@ -80,6 +82,7 @@ class ProblemDetector:
         self._screen = screen or ScreenPriority()
         self._tracker = ProblemTracker()
         self._groups = GroupProblems()
+        self._transactions = TransactionProblems()
         self._last_inputs: tuple[object, ...] = ()
         self.changes_at = inf
         """The time when the problems will next change without any new data, in seconds since the epoch."""
@@ -91,13 +94,15 @@ class ProblemDetector:
         snapshot: ClusterSnapshot,
         groups: GroupsSnapshot = EMPTY_GROUPS,
         connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED,
+        transactions: TransactionsSnapshot = NOT_SCANNED,
         *,
         now: float,
     ) -> ProblemsSnapshot:
-        """Return the current problems of the cluster, its groups and its connectors. `now` is in seconds since
-        the epoch.
+        """Return the current problems of the cluster and of its groups, connectors and transactions.
+
+        `now` is in seconds since the epoch.
         """
-        inputs = (snapshot, groups, connectors)
+        inputs = (snapshot, groups, connectors, transactions)
         is_same = len(self._last_inputs) == len(inputs) and all(map(is_, self._last_inputs, inputs))
         if is_same and now < self.changes_at:
             return self._tracker.view
@@ -110,10 +115,13 @@ class ProblemDetector:
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
         self.changes_at = min(self.changes_at, self.unclean.changes_at)
         found += connector_problems.connector_problems(connectors, now)
-        found += self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
+        found += self._transactions.current(transactions, self.limits)
+        connector_keys = connector_problems.problem_keys_by_group(connectors)
+        found += self._transactions.link(self._groups.detect(groups, snapshot, connector_keys))
         gaps = [*_unchecked_parts(snapshot)]
         gaps += () if self._groups.is_known else ("groups",)
         gaps += () if connector_problems.are_connectors_known(connectors) else ("connectors",)
+        gaps += (TRANSACTIONS,) if transactions.keeps_failing else ()
         return self._tracker.take(self.limits.filter_problems(found, now), gaps, now)
 
     def _check_snapshot(self, snapshot: ClusterSnapshot) -> None:

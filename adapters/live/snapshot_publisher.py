@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from ktui.adapters.problems.limits import ProblemLimits
     from ktui.adapters.rates.snapshot import RatesSnapshot
     from ktui.adapters.timeline.timeline import Timeline
+    from ktui.adapters.transactions.model import TransactionsSnapshot
 
 BATCH_S: Final = 0.05
 """The minimum interval between batches. Events that arrive sooner wait for the next batch."""
@@ -76,6 +77,9 @@ class SnapshotPublisher:
 
     def take_connectors(self, view: ConnectorsSnapshot) -> None:
         """Ignore connectors, which are not part of a snapshot."""
+
+    def take_transactions(self, view: TransactionsSnapshot) -> None:
+        """Ignore transactions, which are not part of a snapshot."""
 
     def run_with_reducer(self, work: Callable[[], None]) -> None:
         """Run a short function that needs exclusive access to the reducer."""

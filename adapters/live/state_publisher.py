@@ -27,6 +27,7 @@ from ktui.adapters.common.gc_tuning import (
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.groups.waiting import WaitingGroups
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.live.snapshot_publisher import BATCH_S as BATCH_S
@@ -36,6 +37,7 @@ from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.adapters.timeline.timeline import Timeline
+from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -60,6 +62,7 @@ class ClusterState:
     connectors: ConnectorsSnapshot = CONNECT_NOT_CONFIGURED
     problems: ProblemsSnapshot = NOT_CHECKED
     """All current problems, derived from the other parts."""
+    transactions: TransactionsSnapshot = NOT_SCANNED
 
     def is_same(self, other: ClusterState) -> bool:
         """Return whether every part is the same object in both states."""
@@ -70,6 +73,7 @@ class ClusterState:
             and self.timeline is other.timeline
             and self.connectors is other.connectors
             and self.problems is other.problems
+            and self.transactions is other.transactions
         )
 
     def is_only_later(self, before: ClusterState) -> bool:
@@ -79,6 +83,7 @@ class ClusterState:
             and self.timeline is before.timeline
             and self.connectors is before.connectors
             and self.problems is before.problems
+            and self.transactions is before.transactions
             and self.rates.is_like(before.rates)
         )
 
@@ -107,6 +112,7 @@ class _PendingUpdates:
     rates: RatesSnapshot
     groups: GroupsSnapshot
     connectors: ConnectorsSnapshot
+    transactions: TransactionsSnapshot
     seen_at: float
 
 
@@ -135,6 +141,7 @@ class StatePublisher(SnapshotPublisher):
         self._listeners: list[StateListener] = []
         self._rates, self._groups = self.picture.rates, self.picture.groups
         self._connectors = self.picture.connectors
+        self._transactions, self._waiting_groups = self.picture.transactions, WaitingGroups()
         self._uses_worker_thread = is_beside
         self._is_building = False
         """Whether the worker thread is building a state. Only that thread may use the reducer until it finishes."""
@@ -175,6 +182,11 @@ class StatePublisher(SnapshotPublisher):
     def take_connectors(self, view: ConnectorsSnapshot) -> None:
         """Store new connector data and schedule a new cluster state."""
         self._connectors = view
+        self._schedule_update()
+
+    def take_transactions(self, view: TransactionsSnapshot) -> None:
+        """Store the result of a transaction scan and schedule a new cluster state."""
+        self._transactions = view
         self._schedule_update()
 
     def run_with_reducer(self, work: Callable[[], None]) -> None:
@@ -229,9 +241,11 @@ class StatePublisher(SnapshotPublisher):
                 asyncio.get_running_loop().call_at(self._next_at, self._run_scheduled_update)
 
     def _take_pending_updates(self) -> _PendingUpdates:
-        """Remove the pending events, and return them with the latest rates, groups and connectors."""
+        """Remove the pending events, and return them with the latest state of the other parts."""
         events, self._pending_events = self._pending_events, []
-        return _PendingUpdates(events, self._rates, self._groups, self._connectors, time.time())
+        return _PendingUpdates(
+            events, self._rates, self._groups, self._connectors, self._transactions, time.time()
+        )
 
     @freeze_allocations(least=CONSOLE_MIN_OBJECTS_TO_FREEZE)
     def _build_state(self, updates: _PendingUpdates) -> tuple[ClusterState, bool]:
@@ -253,13 +267,17 @@ class StatePublisher(SnapshotPublisher):
             log.exception("failed to apply metadata updates")
             is_complete = False
         snapshot, timeline = reducer.snapshot, reducer.timeline.view
+        transactions = updates.transactions
         try:
-            problems = self.problems.check(snapshot, updates.groups, updates.connectors, now=updates.seen_at)
+            transactions = self._waiting_groups.attach(transactions, updates.groups, snapshot)
+            problems = self.problems.check(
+                snapshot, updates.groups, updates.connectors, transactions, now=updates.seen_at
+            )
         except Exception:
             log.exception("failed to check for problems")
             problems = before.problems.outdated()
         picture = ClusterState(
-            snapshot, updates.rates, updates.groups, timeline, updates.connectors, problems
+            snapshot, updates.rates, updates.groups, timeline, updates.connectors, problems, transactions
         )
         return before if picture.is_same(before) else precompute_totals(picture), is_complete
 

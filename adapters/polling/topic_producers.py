@@ -9,26 +9,30 @@ from __future__ import annotations
 import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
-from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap, leader_text
-from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
 from ktui.adapters.client.requests.transactions import Transaction
-from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
-from ktui.adapters.transactions.diagnosis import Diagnosis, PartitionProducer, diagnose
-from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
+from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.transactions.diagnosis import (
+    Diagnosis,
+    PartitionProducer,
+    describe_leader_producers,
+    diagnose,
+)
+from ktui.adapters.transactions.examination import coordinator_links
+from ktui.adapters.transactions.verdict import (
+    MOST_SERIOUS_FIRST,
+    NO_VERDICT,
+    TransactionStatus,
+    TransactionVerdict,
+)
 from ktui.frozen import frozen
-
-_MOST_SERIOUS_FIRST: Final = (
-    TransactionStatus.HANGING, TransactionStatus.UNKNOWN, TransactionStatus.COMPLETING, TransactionStatus.LIVE,
-)  # fmt: skip
 
 
 @frozen
@@ -69,7 +73,7 @@ class TopicProducer:
     @property
     def open_by_status(self) -> dict[TransactionStatus, dict[int, int]]:
         """Return `open_since` grouped by transaction status, with the most serious status first."""
-        found: dict[TransactionStatus, dict[int, int]] = {status: {} for status in _MOST_SERIOUS_FIRST}
+        found: dict[TransactionStatus, dict[int, int]] = {status: {} for status in MOST_SERIOUS_FIRST}
         for index, offset in self.open_since.items():
             found[self.verdict(index).status][index] = offset
         return {status: offsets for status, offsets in found.items() if offsets}
@@ -92,19 +96,14 @@ async def fetch_topic_producers(
     """
     client, leaders = KafkaClient(pool, timeout_s=timeout_s), LeaderMap([topic])
     results = await client.on_leaders(
-        ApiKey.DESCRIBE_PRODUCERS, leaders.online(topic.name), _describe_partition_producers, leaders
+        ApiKey.DESCRIBE_PRODUCERS, leaders.online(topic.name), describe_leader_producers, leaders
     )
     known, errors = known_values(results), leaders.first_errors(results)
     if errors and not known:
         raise next(iter(errors.values()))
     coordinators = {*brokers, *map(leaders.leader, results)} - {NO_LEADER}
-    links = {broker: client.link(ApiKey.LIST_TRANSACTIONS, broker) for broker in coordinators}
-    active = [
-        PartitionProducer(*key, producer, link)
-        for key, (link, producers) in known.items()
-        for producer in producers
-    ]
-    diagnosis = await diagnose(links, active)
+    active = [entry for entries in known.values() for entry in entries]
+    diagnosis = await diagnose(coordinator_links(client, coordinators), active)
     listed = sorted(
         _group_by_producer(active, diagnosis),
         key=lambda producer: (not producer.open_since, -producer.last_write_ms, producer.id),
@@ -139,17 +138,3 @@ def _group_by_producer(active: Sequence[PartitionProducer], diagnosis: Diagnosis
         verdicts.setdefault(id_, {})[partition] = verdict
     for id_, states in found.items():
         yield TopicProducer(id_, states, diagnosis.transactions.get(id_), verdicts.get(id_, {}))
-
-
-async def _describe_partition_producers(
-    link: Link, partitions: Mapping[str, Sequence[int]]
-) -> Mapping[TopicPartition, tuple[Link, tuple[ActiveProducer, ...]] | AdapterError]:
-    """Return each partition's producers with the link to its leader, which the diagnosis queries again."""
-    try:
-        response = await describe_producers(link, partitions)
-    except NotSupportedError:
-        raise NotSupportedError("Listing a topic's producers requires Kafka 2.8 or later.") from None
-    return {
-        key: result if isinstance(result, RequestError) else (link, result)
-        for key, result in response.items()
-    }

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import field
 from enum import StrEnum
+from typing import Final
 
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -35,6 +36,7 @@ class ProblemKind(StrEnum):
     INTERNAL_TOPIC_MISSING = "internal-topic-missing"
     LOG_DIRECTORY_FAILED = "log-directory-failed"
     DISK_FULL = "disk-full"
+    HANGING_TRANSACTION = "hanging-transaction"
     GROUP_LOSING_RECORDS = "group-losing-records"
     GROUP_STUCK = "group-stuck"
     CONNECTOR_FAILED = "connector-failed"
@@ -42,6 +44,7 @@ class ProblemKind(StrEnum):
     CONTROLLER_MISSING = "controller-missing"
     UNDER_REPLICATED = "under-replicated"
     GROUP_BEHIND = "group-behind"
+    LATE_TRANSACTION = "late-transaction"
     OPEN_TRANSACTION = "open-transaction"
     MOVE_STUCK = "move-stuck"
     THROTTLE_LEFT = "throttle-left"
@@ -51,6 +54,10 @@ class ProblemKind(StrEnum):
     VERSIONS_DIFFER = "versions-differ"
     DELETION_WAITS = "deletion-waits"
     LEADERS_AWAY = "leaders-away"
+
+
+TRANSACTION_KINDS: Final = (ProblemKind.HANGING_TRANSACTION, ProblemKind.LATE_TRANSACTION)
+"""The kinds of problem that concern a transaction on one partition."""
 
 
 @frozen
@@ -76,6 +83,10 @@ class ProblemSubject:
     """The addresses that present the expiring certificate, or only the first few if there are many."""
     advertised: str | None = None
     """The first advertised address, when none of them is reachable."""
+    start_offset: int | None = None
+    """The first offset of the transaction that holds the partition back."""
+    waiting_groups: tuple[str, ...] = ()
+    """The groups that wait for that transaction, or only the first few if there are many."""
 
 
 @frozen
@@ -116,6 +127,9 @@ class ProblemImpact:
     """The number of group members, which is 0 if all consumers have stopped."""
     may_have_lost: int = 0
     """The number of partitions that may have lost records in an unclean election."""
+    held_back: int | None = None
+    """The number of offsets that an open transaction keeps from `read_committed` consumers."""
+    groups_waiting: int | None = None
 
     @property
     def partitions(self) -> int:
@@ -151,6 +165,8 @@ class SuggestedAction(StrEnum):
     """Run `ktui broker unregister`."""
     CLEAR_THROTTLE = "clear-throttle"
     """Run `ktui partition reassignments --clear-throttle`."""
+    ABORT = "abort"
+    """Run `ktui transaction abort`."""
     CHECK_LISTENERS = "check-listeners"
     """Fix `advertised.listeners`, or the route to those addresses."""
     ADD_BROKERS = "add-brokers"

@@ -23,6 +23,7 @@ from ktui.adapters.client.requests.transactions import (
     find_transactions,
     may_describe,
 )
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.coordinator_partition import coordinator_partition
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
@@ -91,6 +92,22 @@ class _Listing(NamedTuple):
     errors: Mapping[int, AdapterError]
     coordinators: tuple[_Leader, ...] | str
     """The leader of each `__transaction_state` partition, or the reason why one may be missing from the listing."""
+
+
+async def describe_leader_producers(
+    link: Link, partitions: Mapping[str, Sequence[int]]
+) -> Mapping[TopicPartition, tuple[PartitionProducer, ...] | AdapterError]:
+    """Return the producers of one leader's partitions, each with the link that `diagnose` queries again."""
+    try:
+        response = await describe_producers(link, partitions)
+    except NotSupportedError:
+        raise NotSupportedError("Listing a topic's producers requires Kafka 2.8 or later.") from None
+    return {
+        key: result
+        if isinstance(result, RequestError)
+        else tuple(PartitionProducer(*key, producer, link) for producer in result)
+        for key, result in response.items()
+    }
 
 
 async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionProducer]) -> Diagnosis:

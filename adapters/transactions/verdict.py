@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from ktui.adapters.client.requests.describe_producers import ActiveProducer
     from ktui.adapters.client.requests.transactions import Transaction
 
-_ONGOING: Final = "Ongoing"
-_COMPLETING: Final = frozenset({"PrepareCommit", "PrepareAbort", "PrepareEpochFence"})
+ONGOING: Final = "Ongoing"
+COMPLETING_STATES: Final = frozenset({"PrepareCommit", "PrepareAbort", "PrepareEpochFence"})
 _ENDED: Final = frozenset({"Empty", "CompleteCommit", "CompleteAbort"})
 NOT_QUERIED: Final = "the transaction coordinators were not queried"
 
@@ -34,6 +34,11 @@ class TransactionStatus(StrEnum):
     HANGING = "hanging"
     """No coordinator will end it."""
     UNKNOWN = "unknown"
+
+
+MOST_SERIOUS_FIRST: Final = (
+    TransactionStatus.HANGING, TransactionStatus.UNKNOWN, TransactionStatus.COMPLETING, TransactionStatus.LIVE,
+)  # fmt: skip
 
 
 @frozen
@@ -75,30 +80,35 @@ def judge_transaction(
     """
     transaction = view.transactions.get(producer.id)
     if transaction is not None and partition in transaction.partitions:
-        if transaction.state == _ONGOING:
-            return TransactionVerdict(TransactionStatus.LIVE)
-        if transaction.state in _COMPLETING:
-            return TransactionVerdict(TransactionStatus.COMPLETING)
-        return _unknown_verdict(
-            f"the transaction coordinator lists the partition in the unexpected state {transaction.state}"
-        )
+        return listed_verdict(transaction)
     if view.incomplete_reason is not None:
-        return _unknown_verdict(view.incomplete_reason)
+        return unknown_verdict(view.incomplete_reason)
     if transaction is None:
         if view.hidden_reason is not None:
-            return _unknown_verdict(view.hidden_reason)
-    elif transaction.state not in {_ONGOING, *_COMPLETING, *_ENDED}:
-        return _unknown_verdict(
+            return unknown_verdict(view.hidden_reason)
+    elif transaction.state not in {ONGOING, *COMPLETING_STATES, *_ENDED}:
+        return unknown_verdict(
             f"the transaction coordinator reports the unexpected state {transaction.state}"
         )
     elif transaction.producer_epoch < producer.epoch:
-        return _unknown_verdict(
+        return unknown_verdict(
             "the coordinator reports an older producer epoch than the partition leader does"
         )
     if not is_still_open:
-        return _unknown_verdict("the partition leader did not confirm that the transaction is still open")
+        return unknown_verdict("the partition leader did not confirm that the transaction is still open")
     return TransactionVerdict(TransactionStatus.HANGING)
 
 
-def _unknown_verdict(reason: str) -> TransactionVerdict:
+def listed_verdict(transaction: Transaction) -> TransactionVerdict:
+    """Return the verdict for the partitions that the coordinator lists for a transaction."""
+    if transaction.state == ONGOING:
+        return TransactionVerdict(TransactionStatus.LIVE)
+    if transaction.state in COMPLETING_STATES:
+        return TransactionVerdict(TransactionStatus.COMPLETING)
+    return unknown_verdict(
+        f"the transaction coordinator lists the partition in the unexpected state {transaction.state}"
+    )
+
+
+def unknown_verdict(reason: str) -> TransactionVerdict:
     return TransactionVerdict(TransactionStatus.UNKNOWN, reason)

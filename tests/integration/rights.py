@@ -24,6 +24,7 @@ PRINCIPAL: Final = f"User:{GUEST}"
 _KINDS: Final = {
     ResourceKind.TOPIC: (ResourceType.TOPIC, "*"),
     ResourceKind.GROUP: (ResourceType.GROUP, "*"),
+    ResourceKind.TRANSACTIONAL_ID: (ResourceType.TRANSACTIONAL_ID, "*"),
     ResourceKind.CLUSTER: (ResourceType.BROKER, "kafka-cluster"),
 }
 _ALL: Final = AclBindingFilter(
@@ -33,7 +34,7 @@ WITHIN_S: Final = 20.0
 
 
 class Rights:
-    """What the guest may do, on every topic, every group and the cluster."""
+    """What the guest may do, on every topic, group and transactional ID, and on the cluster."""
 
     def __init__(self, servers: str) -> None:
         self._admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})

@@ -80,6 +80,8 @@ CHANGES: Final = {
     "delete-quota": "quota delete --user alice --confirm alice",
     "set-user": "user set ann --password-command 'echo a-long-password'",
     "delete-user": "user delete ann --confirm ann",
+    "abort-transaction": "transaction abort orders --partition 0 --start-offset 0 --confirm orders",
+    "fence-producer": "transaction fence payer --confirm payer",
 }
 """The command for each operation that changes Kafka itself. A new operation fails the test until it is listed."""
 KAFKA_OPERATIONS: Final = [

@@ -25,7 +25,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
-ABORT: Final = "kafka-transactions.sh"
+ABORT: Final = "ktui transaction abort"
 TIMEOUT: Final = timedelta(minutes=10)
 UNISSUED_ID: Final = 987_654_321
 
@@ -113,7 +113,7 @@ def test_a_hanging_transaction_whose_producer_is_busy_elsewhere(broker: Secured,
     asyncio.run(hang(broker, topic, is_known=True, is_busy=True))
     found = cause(broker, topic)
     assert "It is hanging" in found["evidence"]
-    assert found["evidence"].endswith(f"abort --topic {topic} --partition 0 --start-offset 0")
+    assert found["evidence"].endswith(f"abort {topic} --partition 0 --start-offset 0")
     assert statuses(broker, topic) == ["hanging", "live"]
 
 

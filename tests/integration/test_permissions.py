@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import closing
 from pathlib import Path
 from typing import Final
 
@@ -29,6 +30,7 @@ from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from tests.integration.rights import PRINCIPAL, Rights
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
+from tests.support.clients.sick_groups import Transaction
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -114,6 +116,18 @@ def sizes_are_told(guest: Guest) -> str | None:
     return next((line for line in said.splitlines() if "log dirs" in line), None)
 
 
+def verdict_is_known(guest: Guest) -> str | None:
+    """Open a transaction on a topic of its own, and look for its verdict."""
+    topic = "transactional"
+    guest.secured.client.create(topic, 1, 1)
+    try:
+        with closing(Transaction(guest.secured.at(PLAINTEXT), topic)) as transaction:
+            transaction.begin({0: 1})
+            return seen_in("live", "transaction", "list", "--topic", topic)(guest)
+    finally:
+        guest.secured.client.delete(topic)
+
+
 PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "topics, leaders, in-sync replicas, throughput": seen_in(TOPIC, "topic", "list"),
     "topic configs": seen_in("retention.ms", "config", "get", "--topic", TOPIC, "--all"),
@@ -127,6 +141,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "the causes of consumer lag": seen_in("The group is not lagging", "group", "why", GROUP),
     "group history, from `__consumer_offsets`": seen_in("history starts", "group", "history", GROUP),
     "a topic's producers": seen_in("", "topic", "producers", TOPIC),
+    "whether an open transaction is hanging": verdict_is_known,
     "ACLs": seen_in(PRINCIPAL, "acl", "list"),
     "SCRAM users": seen_in("guest", "user", "list"),
     "quotas": seen_in("", "quota", "list"),
@@ -139,6 +154,7 @@ WITHOUT_WORDS: Final = {
     "a group's members and lag",
     "the causes of consumer lag",
     "a topic's producers",
+    "whether an open transaction is hanging",
 }
 """What is only missing: brokers do not tell that it is there."""
 
@@ -221,7 +237,7 @@ CHANGED: Final = [
     not in {
         "delete-topics", "alter-configs", "cancel-reassignment", "clear-throttle", "unregister-broker",
         "delete-group-offsets", "delete-acls", "delete-user", "delete-quota", "elect-leaders", "delete-groups",
-        "elect-unclean", "set-log-level",
+        "elect-unclean", "set-log-level", "abort-transaction", "fence-producer",
     }
 ]  # fmt: skip
 """Those left out have the rights of another row, or need something under way."""

@@ -61,7 +61,7 @@ class ScriptedFeed:
         self.hear()
         picture = replace(self.picture, **parts, **({} if snapshot is None else {"snapshot": snapshot}))
         problems = self._problems.check(
-            picture.snapshot, picture.groups, picture.connectors, now=self.clocks.wall()
+            picture.snapshot, picture.groups, picture.connectors, picture.transactions, now=self.clocks.wall()
         )
         self.picture = replace(picture, problems=problems)
         self.on_picture(self.picture)

@@ -126,6 +126,11 @@ class Command:
     """Whether the command can apply to several resources in `Selection.marked`. Otherwise it refuses them."""
     in_replay: bool | None = None
     """True if the command works only in a replay, False if it never does, and None if it works in both modes."""
+    yields_key: bool = False
+    """Whether the default key gives way if the user has bound it to another command.
+
+    Set this for every new default key, so that existing configurations stay valid.
+    """
     comes_first: bool = False
     """Whether the key binding takes priority over the focused widget."""
 

@@ -89,7 +89,7 @@ COMMANDS: Final = (
     Command("mark", "space", "mark", "mark the row; changes apply to marked rows", HelpGroup.SHOWING, words=("mark",),
             is_local=True, where=_ANY_ROW, keywords="select, multi-select, bulk"),
     Command("mark-all", "asterisk", "mark all", "mark all rows that pass the filter", HelpGroup.SHOWING,
-            shown="*", words=("mark-all",), is_local=True, where=_ANY_LIST, keywords="select all"),
+            shown="*", yields_key=True, words=("mark-all",), is_local=True, where=_ANY_LIST, keywords="select all"),
     Command("unmark", "u", "unmark", "unmark all rows", HelpGroup.SHOWING, words=("unmark",), is_local=True,
             keywords="deselect, clear selection"),
     *(command for kind in KINDS for command in kind.commands),
@@ -123,7 +123,7 @@ TABLE_KEYS: Final = (
 def key_text(command: Command, keymap: Mapping[str, str]) -> str:
     """Return the display form of the command's key, preferring the user's own binding."""
     custom_keys = keymap.get(command.name)
-    return custom_keys.split(",")[0] if custom_keys else command.key_text
+    return command.key_text if custom_keys is None else custom_keys.split(",")[0]
 
 
 def how_to_run(command: Command, keymap: Mapping[str, str]) -> str:

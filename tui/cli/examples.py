@@ -113,6 +113,12 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui partition cancel orders:0,3 -p dev",
         "ktui partition cancel --all -p dev",
     ),
+    "transaction list": (
+        "ktui transaction list -p prod",
+        "ktui transaction list --hanging --topic orders -p prod",
+    ),
+    "transaction abort": ("ktui transaction abort orders --partition 3 --start-offset 5001 -p dev",),
+    "transaction fence": ("ktui transaction fence payments-1 -p dev",),
     "broker safe-to-stop": (
         "ktui broker safe-to-stop 2 -p prod",
         "# In a rolling restart, wait until the next broker is safe to stop",

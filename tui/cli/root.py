@@ -50,6 +50,7 @@ _SECTIONS: Final = {
         "topic": ("topics.commands", "List, describe, create, alter and delete topics"),
         "group": ("groups.commands", "Inspect consumer groups, diagnose lag and reset offsets"),
         "partition": ("partitions.commands", "Reassign partitions and elect leaders"),
+        "transaction": ("transactions.commands", "Find and abort hanging transactions, and fence producers"),
         "broker": ("brokers.commands", "Check if brokers are safe to stop, and set log levels"),
         "config": ("settings.commands", "Get, set and delete topic and broker configs"),
         "connector": ("connectors.commands", "Manage Kafka Connect connectors"),

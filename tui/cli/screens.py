@@ -10,7 +10,7 @@ from typing import Final
 
 SCREENS: Final = (
     "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "tail", "quorum", "connectors",
-    "moves", "acls", "users", "quotas", "schemas",
+    "moves", "acls", "users", "quotas", "schemas", "transactions",
 )  # fmt: skip
 RECORDED: Final = (
     "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "quorum", "connectors",

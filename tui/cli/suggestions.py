@@ -26,6 +26,7 @@ _TOP_LEVEL: Final = {
     "consume": "tail", "consumer": "tail", "search": "tail", "cat": "tail", "health": "status",
     "cluster": "status", "lag": "group list --lag", "consumer-group": "group", "consumer-groups": "group",
     "reassign": "partition reassign", "metrics": "watch", "version": "--version",
+    "txn": "transaction",
 }  # fmt: skip
 _SYNONYMS: Final = (
     ("list", "ls"),

@@ -7,7 +7,14 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
-from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
+from ktui.adapters.problems.model import (
+    TRANSACTION_KINDS,
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    Severity,
+    SuggestedAction,
+)
 from ktui.frozen import frozen
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.names import short_name
@@ -85,6 +92,18 @@ def _topic_title(singular: str, plural: str) -> Callable[[Problem], str]:
     return title
 
 
+def _transaction_title(adjective: str) -> Callable[[Problem], str]:
+    """Create a title function for a transaction on one partition, or on the partitions without a row of their own."""
+
+    def title(problem: Problem) -> str:
+        about = problem.about
+        if about.topic is None:
+            return counted(problem.effect.count or 1, f"more {adjective} transaction")
+        return f"{safe(about.topic)}-{about.place} has a {adjective} transaction"
+
+    return title
+
+
 def _group_title(text: str) -> Callable[[Problem], str]:
     """Create a title function that returns `group NAME` followed by the text."""
     return lambda problem: f"group {safe(problem.about.group or '')} {text}"
@@ -136,6 +155,8 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.GROUP_BEHIND: lambda problem: _group_title(_lagging_group_phrase(problem))(problem),
     ProblemKind.GROUP_OFF_BY_ONE: _group_title("commits off by one"),
     ProblemKind.OPEN_TRANSACTION: _group_title("is blocked by a transaction"),
+    ProblemKind.HANGING_TRANSACTION: _transaction_title("hanging"),
+    ProblemKind.LATE_TRANSACTION: _transaction_title("late"),
     ProblemKind.CONNECTOR_FAILED: _connector_title("has failed"),
     ProblemKind.TASK_FAILED: _connector_title("has failed tasks"),
     ProblemKind.CONTROLLER_MISSING: lambda problem: (
@@ -180,6 +201,10 @@ def _effect_phrases(effect: ProblemImpact) -> Iterator[str]:
     yield from _partition_phrases(effect)
     if effect.may_have_lost:
         yield f"possible data loss in {counted(effect.may_have_lost, 'partition')}"
+    if effect.held_back is not None:
+        yield f"{counted(effect.held_back, 'offset')} held back"
+    if effect.groups_waiting:
+        yield f"{counted(effect.groups_waiting, 'group')} waiting"
     if effect.lost:
         yield f"{counted(effect.lost, 'record')} lost"
     if effect.records is not None:
@@ -251,6 +276,8 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep(f"start it, or unregister {about.broker}", "unregister")
         case SuggestedAction.CLEAR_THROTTLE:
             return NextStep("remove throttle", "clear-throttle")
+        case SuggestedAction.ABORT:
+            return NextStep("abort", "abort-transaction")
         case SuggestedAction.ADD_BROKERS:
             return NextStep("add brokers or lower the RF")
         case SuggestedAction.CHECK_LISTENERS:
@@ -327,5 +354,10 @@ def _cli_arguments(problem: Problem) -> Sequence[str]:
             return ("partition", "reassign", "--topic", about.topic, "--replication-factor", factor)
         case SuggestedAction.CLEAR_THROTTLE:
             return ("partition", "reassignments", "--clear-throttle")
+        case SuggestedAction.ABORT if about.topic is not None:
+            where = ("--partition", str(about.place), "--start-offset", str(about.start_offset))
+            return ("transaction", "abort", Positional(about.topic), *where)
+        case SuggestedAction.LOOK if problem.kind in TRANSACTION_KINDS:
+            return ("transaction", "list", *(() if about.topic is None else ("--topic", about.topic)))
         case _:
             return ()

@@ -28,6 +28,10 @@ KeyLookup = Callable[[str], str]
 HintLookup = Callable[[str], str | None]
 """A function that returns the user's key for a command name, or None if the command is unavailable."""
 _MIN_TITLE_WIDTH: Final = 32
+_HANGING_EXPLANATION: Final = (
+    "No coordinator will end this transaction. read_committed consumers and compaction stop at its first "
+    "offset."
+)
 _OUTAGE_KINDS: Final = (
     ProblemKind.CLUSTER_UNREACHABLE,
     ProblemKind.NO_CONTROLLER,
@@ -78,6 +82,8 @@ def next_step_runs(problem: Problem, key: HintLookup) -> Line:
     if key_label:
         return (TextRun(key_label, Tone.KEY), TextRun(f" {step.words}"))
     before, command, after = step.words.partition(step.command)
+    if not command:  # The user has given the command's key to another command.
+        return (TextRun(""), TextRun(f":{step.command}", Tone.KEY))
     return (TextRun(before), TextRun(f":{command}{after}", Tone.KEY))
 
 
@@ -149,6 +155,8 @@ def impact_lines(
         yield (TextRun(safe(problem.reason), Tone.MUTED),)
     if problem.kind is ProblemKind.UNCLEAN_ELECTION:
         yield (TextRun(_unclean_explanation(problem), Tone.MUTED),)
+    if problem.kind is ProblemKind.HANGING_TRANSACTION:
+        yield (TextRun(_HANGING_EXPLANATION, Tone.MUTED),)
 
 
 def _unclean_explanation(problem: Problem) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 
 _BY_KIND: Final[Mapping[ProblemKind, ScreenName]] = {
@@ -27,6 +27,10 @@ def problem_location(problem: Problem) -> Location:
     about = problem.about
     if problem.kind in _BY_KIND:
         return Location(_BY_KIND[problem.kind])
+    if problem.kind in TRANSACTION_KINDS:
+        return Location(
+            ScreenName.TRANSACTIONS, None if about.topic is None else f"{about.topic}-{about.place}"
+        )
     if about.group is not None:
         return Location(ScreenName.GROUP, about.group)
     if about.connector is not None:

@@ -190,9 +190,11 @@ def _parse_keymap(table: ConfigTable) -> Mapping[str, str]:
     bindings = {
         name: _parse_keys(keys, configured_name) for name, configured_name in configured_names.items()
     }
+    used = {key for bound in bindings.values() for key in bound.split(",")}
+    unbound = {name: "" for name, own in _DEFAULT_KEYS.items() if BY_NAME[name].yields_key and own & used}
     for name, key in bindings.items():
         for other, taken in {
-            **_DEFAULT_KEYS,
+            **{command: own for command, own in _DEFAULT_KEYS.items() if command not in unbound},
             **{command: frozenset(bindings[command].split(",")) for command in bindings},
         }.items():
             if other != name and taken.intersection(key.split(",")):
@@ -201,7 +203,7 @@ def _parse_keymap(table: ConfigTable) -> Mapping[str, str]:
                     configured_names[name],
                     f"{key} is already bound to {other_name}. Bind {other_name} to a different key",
                 )
-    return bindings
+    return unbound | bindings
 
 
 def normalize_key_name(text: str) -> str | None:

@@ -34,7 +34,7 @@ RESOURCE_TYPE: Final = ResourceType(
                tab=("Problems", "Prob"),
                keywords="alerts, issues, errors, warnings, incidents, unhealthy, outage, under-replicated partitions, "
                "under-replicated, underreplicated, offline, offline partitions, unavailable, under min isr, "
-               "at min isr, txn, transactions, open transactions, hanging transactions, certificate expiry, "
+               "at min isr, certificate expiry, "
                "log directory offline, failed disk, jbod, no leader, leader not available, not enough replicas, "
                "certificate expires, partitions without leader"),
         Screen("events", "events.view.EventsView", "7", "list broker, leader and ISR changes", ("topics",),

@@ -60,7 +60,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 HelpGroup.CHANGING, words=("elect-unclean",), argument=replace(TOPIC, value="[TOPIC]", needed=""),
                 operation="elect-unclean", opens="views.partitions.unclean.elect", is_local=True,
                 where=CommandLocation("partitions", "Select an offline partition"),
-                keywords="unclean leader election, force leader, recover offline partition"),
+                yields_key=True, keywords="unclean leader election, force leader, recover offline partition"),
         Command("move", "M", "reassign", "move replicas or change replication factor", HelpGroup.CHANGING,
                 words=("reassign", "move"), operation="reassign", opens="views.partitions.changes.move",
                 is_local=True, where=_SELECT,

@@ -15,6 +15,7 @@ _MESSAGES: Final[dict[int, str]] = {
     ErrorCode.COORDINATOR_LOAD_IN_PROGRESS: "the transaction coordinator is still loading",
     ErrorCode.NOT_COORDINATOR: "the transaction coordinator is moving between brokers",
 }
+_OPEN_STATES: Final = ("Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence")
 _NEEDS: Final = "Describe on TransactionalId"
 _AFTER_AUTHORIZATION: Final = frozenset({
     ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -51,10 +52,20 @@ async def find_transactions(links: Iterable[Link], producers: Collection[int]) -
     return {transaction.producer_id: transaction for response in responses for transaction in response}
 
 
-async def transactional_ids(link: Link, producers: Collection[int]) -> tuple[str, ...]:
-    """Return the transactional IDs that currently use these producer IDs and that the principal may describe."""
+async def open_transactions(link: Link) -> tuple[Transaction, ...]:
+    """Return the unfinished transactions that one broker coordinates and that the principal may describe."""
+    return await describe_transactions(link, await transactional_ids(link, (), _OPEN_STATES))
+
+
+async def transactional_ids(
+    link: Link, producers: Collection[int], states: Sequence[str] = ()
+) -> tuple[str, ...]:
+    """Return the transactional IDs that match these producer IDs and states, and that the principal may describe.
+
+    An empty filter matches everything.
+    """
     request = {
-        "state_filters": [],
+        "state_filters": list(states),
         "producer_id_filters": sorted(producers),
         "duration_filter": -1,
         "transactional_id_pattern": None,

@@ -30,6 +30,7 @@ from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.transactions.model import TransactionsSnapshot
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, up
 from tests.tui import builders
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, without_broker_2
@@ -73,7 +74,8 @@ def test_a_fenced_broker_is_the_same_cause_as_a_missing_one() -> None:
 @pytest.mark.parametrize("kind", PENDING_PERIODS_S)
 def test_nothing_is_well_before_anything_is_known(kind: ProblemKind) -> None:
     assert not is_confirmed_recovered(kind, "1", ClusterState(), LONG_S)
-    assert is_confirmed_recovered(kind, "1", picture(small(), view()), LONG_S)
+    scanned = replace(picture(small(), view()), transactions=TransactionsSnapshot(scanned_at=NOW))
+    assert is_confirmed_recovered(kind, "1", scanned, LONG_S)
 
 
 def test_a_topic_is_not_well_because_its_trouble_is_listed_with_a_broker_now() -> None:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dead_letters.selection import SendBack
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import AlterConfigs
@@ -28,6 +29,7 @@ from ktui.adapters.changes.operations.delete_user import DeleteUser
 from ktui.adapters.changes.operations.edit_connector import EditConnector
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.elect_unclean import ElectUnclean
+from ktui.adapters.changes.operations.fence_producer import FenceProducer
 from ktui.adapters.changes.operations.pause_connector import PauseConnector
 from ktui.adapters.changes.operations.produce import Produce
 from ktui.adapters.changes.operations.reassign import Reassign
@@ -56,6 +58,7 @@ from tests.adapters.changes.little_groups import READ, with_groups
 from tests.adapters.changes.little_incidents import LittleLoggers, with_offline_orders
 from tests.adapters.changes.little_letters import DLQ, with_letters
 from tests.adapters.changes.little_quotas import LittleQuotas
+from tests.adapters.changes.little_transactions import LittleTransactions
 from tests.adapters.changes.little_users import NEW, with_users
 
 INTERNAL = "__consumer_offsets"
@@ -109,6 +112,10 @@ def _letters(admin: FakeAdmin) -> None:
 
 def _users(admin: FakeAdmin) -> None:
     with_users(admin)
+
+
+def _transactions(admin: FakeAdmin) -> None:
+    LittleTransactions(admin)
 
 
 def _of_topics(*names: str) -> AlterConfigs:
@@ -175,6 +182,10 @@ EXAMPLES: dict[str, Example] = {
     "delete-group": Example(DeleteGroup("billing"), _groups),
     "delete-groups": Example(DeleteGroups((DeleteGroup("billing"), DeleteGroup("audit"))), _two_groups),
     "delete-group-offsets": Example(DeleteGroupOffsets("billing", ("orders",)), _groups),
+    "abort-transaction": Example(
+        AbortTransaction("orders", 0, 12), _transactions, AbortTransaction(INTERNAL, 0, 3)
+    ),
+    "fence-producer": Example(FenceProducer("payer"), _transactions),
     "create-acls": Example(CreateAcls((replace(READ, operation="Write"),)), _groups),
     "delete-acls": Example(DeleteAcls((READ,)), _groups),
     "set-quota": Example(SetQuota({"user": "alice"}, {"consumer_byte_rate": 5e6}), _quotas),

@@ -107,7 +107,8 @@ def _kafka_exporter(_: Callable[[str], None]) -> Tool:
     return Tool("kafka_exporter", version[1] if version else "built from source", (program,))
 
 
-def _kafka_tools(say: Callable[[str], None]) -> Tool:
+def kafka_tools(say: Callable[[str], None]) -> Tool:
+    """Return the Java command for Kafka's own tools, to which the caller appends a class name."""
     try:
         jars = (
             *ensure_jars([_TOOLS_JAR], "Kafka's own tools", say),
@@ -124,7 +125,7 @@ _OTHERS: Final[dict[str, Callable[[Callable[[str], None]], Tool]]] = {
     "kaskade": _kaskade,
     "kafui": _kafui,
     "kcat": _kcat,
-    "Kafka's tools": _kafka_tools,
+    "Kafka's tools": kafka_tools,
     "kafka_exporter": _kafka_exporter,
 }
 

@@ -64,7 +64,7 @@ def test_every_command_that_talks_to_a_cluster_is_named() -> None:
 def test_a_change_needs_no_more_than_the_manual_says(name: str) -> None:
     told = {grant.text for use in OPERATIONS_BY_NAME[name].uses for grant in use.rights}
     for need in OPERATIONS_BY_NAME[name].required_permissions(EXAMPLES[name].change):
-        enough = [f"{right.operation} on {right.kind.value.title()}" for right in need.any_of]
+        enough = [f"{right.operation} on {right.kind.resource_type}" for right in need.any_of]
         assert ", or ".join(enough) in told
 
 

@@ -23,7 +23,7 @@ VERBS = frozenset({
     "Cancel", "Check", "Compare", "Consume", "Create", "Delete", "Diagnose", "Elect", "Export", "Get", "Group",
     "Increase", "Inject", "Inspect", "List", "Manage", "Monitor", "Pause", "Print", "Produce", "Reassign", "Record",
     "Register", "Remove", "Replay", "Reset", "Restart", "Resume", "Run", "Send", "Serve", "Set", "Show", "Start",
-    "Stop", "Stream", "Unregister", "Update", "Validate",
+    "Stop", "Stream", "Unregister", "Update", "Validate", "Abort", "Find",
 })  # fmt: skip
 REPLACED_FIELDS: dict[str, dict[str, Any]] = {
     "group reset": {"group": "billing"},
@@ -130,7 +130,7 @@ def test_the_top_level_help_groups_the_commands_with_their_own_summaries() -> No
     ]
     for path, page in PAGES.items():
         if path and " " not in path:
-            assert f"\n  {path:<10}  {command_summary(page.command)}\n" in text
+            assert f"\n  {path:<11}  {command_summary(page.command)}\n" in text
 
 
 def test_a_group_without_a_subcommand_prints_its_help() -> None:

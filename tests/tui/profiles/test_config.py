@@ -17,7 +17,7 @@ from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.actions.commands import BY_NAME, how_to_run
 from ktui.tui.profiles.config import COMMAND_ALIASES, Config, normalize_key_name, read_config
 from ktui.tui.profiles.profile import Profile
 
@@ -348,3 +348,9 @@ def test_keys_accept_an_alias_or_the_released_name_but_not_both(
         assert read(file, f"[keys]\n{name} = 'f20'").keymap == {released: "f20"}
     with pytest.raises(ConfigError, match=f"line 3: keys.{released}: is the same command as {alias}"):
         read(file, f"[keys]\n{alias} = 'f20'\n{released} = 'f21'")
+
+
+def test_a_default_key_that_was_added_later_yields_to_the_users_binding(file: Path) -> None:
+    keymap = read(file, "[keys]\nhistory = 'H'").keymap
+    assert keymap == {"history": "H", "abort-transaction": ""}
+    assert how_to_run(BY_NAME["abort-transaction"], keymap) == ":abort-transaction"

@@ -17,6 +17,7 @@ from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.transactions import Transaction
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.connectors import clusters
@@ -25,6 +26,8 @@ from ktui.adapters.groups.history.model import Generation
 from ktui.adapters.polling import last_writes, topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
+from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
+from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
 from ktui.tui.views.acls import view as acls_view
 from ktui.tui.views.brokers import settings_view
 from ktui.tui.views.causes import view as causes_view
@@ -66,6 +69,19 @@ SUBJECTS: Final[Mapping[str, str | int]] = {
 _CONFIGS: Final = (
     ConfigValue("retention.ms", "604800000", ConfigSource.TOPIC, False, False),
     ConfigValue("cleanup.policy", "delete", ConfigSource.DEFAULT, False, True),
+)
+_LIVE: Final = TransactionVerdict(TransactionStatus.LIVE)
+_TRANSACTIONS: Final = TransactionsSnapshot(
+    (
+        PartitionTransaction(
+            "orders", 0, NO_VERDICT, 5_001, 1_203, 7, first_seen=NOW - 90, groups=("billing",)
+        ),
+        PartitionTransaction(
+            "payments", 1, _LIVE, 30, 3, 8, Transaction("payer", 8, 0, "Ongoing", 60, NOW - 5)
+        ),
+    ),
+    NOW,
+    is_exhaustive=True,
 )
 
 
@@ -141,6 +157,7 @@ def _cluster(directory: Path) -> SimpleNamespace:
         pool=SilentPool(),
         poll=SimpleNamespace(rates=SimpleNamespace(borrowed_bytes=0.0)),
         log_level_timers=None,
+        transactions=SimpleNamespace(scan=_returning(_TRANSACTIONS)),
         zookeeper=None,
         controllers=None,
     )
@@ -172,6 +189,7 @@ def _publish_state(ui: Console) -> None:
             readers=groups.readers("archiver", "billing"),
         ),
         connectors=connect.connectors,
+        transactions=_TRANSACTIONS,
         timeline=states.healthy().timeline,
     )
 

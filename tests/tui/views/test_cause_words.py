@@ -53,7 +53,7 @@ HANGING = OpenTransaction(
         (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE._replace(timeout_s=55.0), 4), "It has timed out"),
         (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(LIVE._replace(timeout_s=2_147_483.647), 4), "It has no "
         "timeout"),
-        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(HANGING, 4), "--topic orders --partition "
+        (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(HANGING, 4), "ktui transaction abort orders --partition "
         "2 --start-offset 12"),
         (LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(HANGING, 4), "permanently hides its records "
         "on this partition"),
@@ -95,7 +95,8 @@ def test_only_a_hanging_transaction_gets_the_abort_command(status: TransactionSt
         Finding(LagCause.OPEN_TRANSACTION, OpenTransactionEvidence(transaction, 4), "orders", 2, 12), NOW
     )
     is_hanging = status is TransactionStatus.HANGING
-    assert ("kafka-transactions.sh" in text, "Do not abort" in text) == (is_hanging, not is_hanging)
+    assert ("ktui transaction abort" in text, "Do not abort" in text) == (is_hanging, not is_hanging)
+    assert ("ktui transaction fence" in text) == (status is TransactionStatus.LIVE)
 
 
 def test_names_from_the_cluster_are_made_safe() -> None:

@@ -36,6 +36,7 @@ ONE_AT_A_TIME: Final = {
     "topic/configuration": "the form edits the config under the cursor",
     "broker-settings": "the form edits the config under the cursor",
     "problems": "each problem has a different remedy",
+    "transactions": "each transaction needs its own verdict and confirmation",
     "why": "each cause has a different remedy",
     "dlq/letters": "a send-back takes whole causes or one dead letter",
     "tail/picker": "the picker only opens a topic",

@@ -28,6 +28,7 @@ from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.transactions import abort_command, fence_command
 
 _MAX_KEY_LENGTH: Final = 60
 _NO_TIMEOUT_S: Final = (2**31 - 1) / 1000
@@ -182,6 +183,7 @@ def _transaction_advice(transaction: OpenTransaction, finding: Finding, now: flo
             return (
                 f"It is live: its producer can still commit it. {_describe_timeout(transaction, now)}"
                 " Wait, or check the producer. Do not abort it manually: that would break its atomicity."
+                + _fence_advice(transaction)
             )
         case TransactionStatus.COMPLETING:
             return (
@@ -197,10 +199,18 @@ def _transaction_advice(transaction: OpenTransaction, finding: Finding, now: flo
             return (
                 "It is hanging: no coordinator will end it. Aborting it permanently hides its records on this"
                 " partition from read_committed consumers, even if it was committed on other partitions. To abort"
-                " it, stop its producer, check that it is still hanging, then run: kafka-transactions.sh"
-                f" --bootstrap-server … abort --topic {safe(finding.topic or '')} --partition {finding.partition}"
-                f" --start-offset {transaction.offset}"
+                " it, run: " + abort_command(finding.topic or "", finding.partition, transaction.offset)
             )
+
+
+def _fence_advice(transaction: OpenTransaction) -> str:
+    """Return the sentence that explains how to end a live transaction early."""
+    if transaction.transactional_id is None:
+        return ""
+    return (
+        " To end it now on all its partitions, which usually stops the application, run:"
+        f" {fence_command(transaction.transactional_id)}"
+    )
 
 
 def _describe_timeout(transaction: OpenTransaction, now: float) -> str:

@@ -27,6 +27,7 @@ from ktui.tui.problems.locations import problem_location
 from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.partitions import offline_commands
+from ktui.tui.resources.transactions import SelectedTransaction, blocking_transaction
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.read_failures import MAX_FAILURE_LINES
 from ktui.tui.text.sanitise import safe
@@ -84,6 +85,8 @@ class ProblemsView(DetailedTableView):
         "why-here": "diagnose",
         "restart-connector": "restart",
         "elect-unclean": "unclean election",
+        "abort-transaction": "abort",
+        "fence-producer": "fence",
         "next-tab": "by topic, partition",
         "put-off": "snooze",
         "filter": "filter",
@@ -250,6 +253,7 @@ class ProblemsView(DetailedTableView):
             | troubleshooting_commands(self.current_selection().thing)
             | snooze
             | ({"elect-unclean"} if offers_unclean_election(problem) else set())
+            | (set() if self._blocking_transaction is None else {"fence-producer"})
         )
 
     def run_command(self, name: str) -> None:
@@ -318,7 +322,13 @@ class ProblemsView(DetailedTableView):
         return super().current_selection() if resource is None else Selection(thing=resource)
 
     def selection_for_command(self, command: str) -> Selection:
-        """Limit an unclean election to the partition under the cursor, if the table lists unmarked partitions."""
+        """Return the selection, with two exceptions.
+
+        Fencing applies to the transaction that blocks the selected group. An unclean election applies to the
+        partition under the cursor, if the table lists unmarked partitions.
+        """
+        if command == "fence-producer":
+            return Selection(thing=self._blocking_transaction)
         key = self.table.cursor_key
         if command == "elect-unclean" and isinstance(key, tuple) and not self.effective_marks:
             return Selection(partitions={key[0]: (key[1],)})
@@ -330,6 +340,14 @@ class ProblemsView(DetailedTableView):
         if command == ScreenName.LOG_LEVELS and problem is not None and problem.about.broker is not None:
             return Location(ScreenName.LOG_LEVELS, problem.about.broker)
         return super().location_for_command(command)
+
+    @property
+    def _blocking_transaction(self) -> SelectedTransaction | None:
+        """Return the live transaction that blocks the group of the selected problem, or None if there is none."""
+        problem = self._selected_problem
+        if problem is None or problem.kind is not ProblemKind.OPEN_TRANSACTION:
+            return None
+        return blocking_transaction(problem.about.group or "", self.cluster_state)
 
     def current_topic(self) -> str | None:
         """Return the topic of the row under the cursor, or None if the row is not about a topic."""

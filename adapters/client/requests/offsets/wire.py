@@ -27,6 +27,7 @@ _FIRST_WITH_TIMEOUT: Final = 10
 _NO_REPLICA: Final = -1
 """The replica ID of consumers, for which the latest offset is the high watermark."""
 _READ_UNCOMMITTED: Final = 0
+_READ_COMMITTED: Final = 1
 _INDEX_BYTES: Final = 4
 _ANY_EPOCH: Final = -1
 LATEST: Final = -1
@@ -88,8 +89,15 @@ def version_for(offered: VersionRange | None) -> int:
     return version
 
 
-def encode(version: int, entries: Iterable[OffsetsEntry], at: int = LATEST) -> bytes:
-    """Encode the body of a ListOffsets request for the latest or earliest offsets of these partitions."""
+def encode(
+    version: int, entries: Iterable[OffsetsEntry], at: int = LATEST, *, read_committed: bool = False
+) -> bytes:
+    """Encode the body of a ListOffsets request for the latest or earliest offsets of these partitions.
+
+    With `read_committed`, the latest offset is the last stable offset. Raises NotSupportedError for version 1 then.
+    """
+    if read_committed and version < _FIRST_WITH_THROTTLE:
+        raise NotSupportedError("the server does not report last stable offsets")
     is_flexible = offsets_format(version).is_flexible
     parts = [
         _encode_topic_name(name, is_flexible=is_flexible) + _encode_partitions(version, tuple(indexes), at)
@@ -97,7 +105,7 @@ def encode(version: int, entries: Iterable[OffsetsEntry], at: int = LATEST) -> b
     ]
     head = struct.pack(">i", _NO_REPLICA)
     if version >= _FIRST_WITH_THROTTLE:
-        head += struct.pack(">b", _READ_UNCOMMITTED)
+        head += struct.pack(">b", _READ_COMMITTED if read_committed else _READ_UNCOMMITTED)
     tail = struct.pack(">i", _REMOTE_TIMEOUT_MS) if version >= _FIRST_WITH_TIMEOUT else b""
     if not is_flexible:
         return b"".join((head, struct.pack(">i", len(parts)), *parts, tail))

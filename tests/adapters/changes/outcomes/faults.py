@@ -57,6 +57,8 @@ _STATE: Final = (
     "users",
     "quotas",
     "levels",
+    "open",
+    "states",
 )
 
 

@@ -1,0 +1,319 @@
+"""Fences the producer of a transactional ID, which makes its coordinator abort its open transaction everywhere.
+
+InitProducerId creates an ID that does not exist, and FindCoordinator creates `__transaction_state`. The ID is
+therefore looked up with DescribeTransactions on every broker first.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import (
+    Change,
+    ChangeSubject,
+    Confirmation,
+    DocumentedChange,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, with_message
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.produce import init_producer_id
+from ktui.adapters.client.requests.transactions import Transaction, describe_transactions
+from ktui.adapters.client.retries import MAY_FOLLOW_APPEND
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ConfigError,
+    NoResponseError,
+    NotSupportedError,
+    RequestError,
+    WrongClusterError,
+)
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.fields import Field
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.transactions.verdict import COMPLETING_STATES, ONGOING
+from ktui.frozen import frozen
+
+_MAX_ID_BYTES: Final = 32_767
+_MAX_PLAN_LINES: Final = 20
+_MAX_TIMEOUT_S: Final = 10.0
+"""The transaction timeout to request. Coordinators also use it as the timeout for their own write."""
+_ABORT_STATES: Final = frozenset({"PrepareAbort", "CompleteAbort"})
+_INCONCLUSIVE: Final = MAY_FOLLOW_APPEND | {ErrorCode.REQUEST_TIMED_OUT, ErrorCode.UNKNOWN_SERVER_ERROR}
+
+
+@frozen
+class FenceProducer(Change):
+    """A request to fence the producer of a transactional ID and abort its open transaction."""
+
+    transactional_id: str
+    transaction: Transaction | None = None
+    """The coordinator's state for the ID. Set during planning."""
+    coordinator: int = -1
+    """The coordinator's broker ID. Set during planning."""
+
+
+class FenceProducerOperation(Operation[FenceProducer]):
+    """The operation that fences a transactional producer with InitProducerId."""
+
+    name = "fence-producer"
+    change = FenceProducer
+    uses = (
+        DocumentedChange(
+            "fence a transactional producer",
+            "transaction fence",
+            PermissionTemplate(AclOperation.WRITE, SubjectKind.TRANSACTIONAL_ID),
+        ),
+    )
+    fields = (
+        Field(
+            "transactional_id", "Transactional ID", metavar="TRANSACTIONAL_ID", is_needed=True, is_here=True
+        ),
+    )
+    typed_again = ("TRANSACTIONAL_ID", "Confirm without a prompt by repeating the transactional ID.")
+    done = "fenced"
+
+    def check(self, change: FenceProducer) -> None:
+        """Raise ConfigError unless the transactional ID is text that the protocol can carry."""
+        try:
+            size = len(change.transactional_id.encode())
+        except UnicodeEncodeError:
+            raise ConfigError("The transactional ID must be valid UTF-8.") from None
+        if not 0 < size <= _MAX_ID_BYTES:
+            raise ConfigError(f"The transactional ID must be 1 to {_MAX_ID_BYTES:,} bytes long.")
+
+    def subject(self, change: FenceProducer) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.TRANSACTIONAL_ID, (change.transactional_id,))
+
+    def topics(self, change: FenceProducer) -> Collection[str]:
+        """Return the topics on which the open transaction will be aborted."""
+        return () if change.transaction is None else sorted(_topics(change.transaction))
+
+    def confirmation(self, change: FenceProducer) -> Confirmation:
+        return Confirmation.name(change.transactional_id)
+
+    def command_args(self, change: FenceProducer) -> tuple[str, ...]:
+        return (
+            "transaction",
+            "fence",
+            Positional(change.transactional_id),
+            "--confirm",
+            change.transactional_id,
+        )
+
+    async def plan(self, context: PlanContext, change: FenceProducer) -> PlanDraft:
+        coordinator, transaction = await _find_transaction(context.admin, change, context.identity.brokers)
+        _reject_completing(transaction)
+        leaders = LeaderMap((await context.admin.describe_topics(sorted(_topics(transaction)))).values())
+        offline = sorted(key for key in transaction.partitions if leaders.leader(key) < 0)
+        return PlanDraft(
+            replace(change, transaction=transaction, coordinator=coordinator),
+            request=f"InitProducerId: {change.transactional_id}",
+            undo="not possible. Restart the application to give it a new producer epoch.",
+            receiver=f"broker {coordinator}, the transaction coordinator",
+            facts=tuple(_plan_lines(transaction)),
+            warnings=tuple(_plan_warnings(transaction, offline)),
+        )
+
+    def parameters(self, plan: ChangePlan, change: FenceProducer) -> Mapping[str, object]:
+        """Return the producer and the state of its transaction for the audit log."""
+        planned = _planned(change)
+        return {
+            "producer_id": planned.producer_id,
+            "producer_epoch": planned.producer_epoch,
+            "state": planned.state,
+            "partitions": [f"{topic}-{index}" for topic, index in sorted(planned.partitions)],
+        }
+
+    async def recheck(self, admin: AdminClient, change: FenceProducer) -> None:
+        """Raise RequestError if the planned transaction has ended, or if the abort would now reach other topics."""
+        planned = _planned(change)
+        _, current = await _find_transaction(admin, change, [change.coordinator])
+        _reject_completing(current)
+        if planned.state == ONGOING and (current.state, current.started_at) != (ONGOING, planned.started_at):
+            reason = "the transaction in the plan has ended"
+        elif new_topics := _topics(current) - _topics(planned):
+            reason = f"it has started writing to {min(new_topics)} since the plan was made"
+        else:
+            return
+        text = f"{change.transactional_id} was not fenced: {reason}. Review its transaction and try again."
+        raise RequestError(0, "CHANGED_MEANWHILE", text)
+
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: FenceProducer) -> ChangeEvidence:
+        context.report_sent(plan)
+        name, attempts = change.transactional_id, _FenceAttempts(context, change)
+        await context.patience.poll_until(attempts.send, bool)
+        is_fenced = attempts.is_confirmed or await context.wait_for_proof(
+            Proof(True, attempts.read_is_fenced)
+        )
+        if attempts.state == "PrepareAbort" and not attempts.is_confirmed:
+            text = (
+                f"Fenced {name}, but its coordinator has not written all abort markers yet. Check that its "
+                "partitions have a leader and enough in-sync replicas."
+            )
+            return ChangeEvidence(attempts.lost, is_fenced, done=text, is_whole=False)
+        return ChangeEvidence(
+            attempts.lost or (None if is_fenced else "The coordinator stayed busy with the transaction."),
+            is_fenced,
+            done=f"Fenced {name} and aborted its transaction."
+            if attempts.has_seen_abort
+            else f"Fenced {name}. It has no open transaction now.",
+            unknown=f"It is unknown whether {name} was fenced.",
+        )
+
+
+@dataclass
+class _FenceAttempts:
+    """The InitProducerId requests of one change, and what they and the coordinator have shown so far.
+
+    The coordinator responds with CONCURRENT_TRANSACTIONS while it aborts the open transaction, but also while it
+    is busy with anything else. The request is therefore repeated until it succeeds.
+    """
+
+    context: ApplyContext
+    change: FenceProducer
+    is_confirmed: bool = False
+    lost: str | None = None
+    state: str | None = None
+    """The coordinator's latest state for the ID, once its epoch has changed."""
+    has_seen_abort: bool = False
+    _may_be_applied: bool = False
+
+    async def send(self) -> bool:
+        """Send the request once, and return whether to stop. Raises AdapterError only if nothing was applied."""
+        timeout = timedelta(seconds=min(_planned(self.change).timeout_s, _MAX_TIMEOUT_S))
+        send = partial(init_producer_id, transactional_id=self.change.transactional_id, txn_timeout=timeout)
+        sending = self.context.admin.client.on_broker(ApiKey.INIT_PRODUCER_ID, self.change.coordinator, send)
+        try:
+            _, self.lost = await self.context.await_response(sending)
+        except AdapterError as error:
+            code = error.code if isinstance(error, RequestError) else None
+            if code == ErrorCode.CONCURRENT_TRANSACTIONS:
+                self._may_be_applied = True
+                await best_effort(self.read_is_fenced())
+                return False
+            if not self._may_be_applied and code not in _INCONCLUSIVE:
+                raise with_message(
+                    error, f"{self.change.transactional_id} was not fenced: {error}"
+                ) from error
+            self.lost = f"The coordinator did not confirm the new producer epoch ({error})."
+        self.is_confirmed = self.lost is None
+        return True
+
+    async def read_is_fenced(self) -> bool:
+        """Return whether the coordinator reports a new epoch that did not come from a commit."""
+        planned = _planned(self.change)
+        _, current = await _find_transaction(self.context.admin, self.change, [self.change.coordinator])
+        if (current.producer_id, current.producer_epoch) == (planned.producer_id, planned.producer_epoch):
+            return False
+        self.state = current.state
+        self.has_seen_abort |= current.state in _ABORT_STATES
+        return current.state in _ABORT_STATES or current.state == "Empty"
+
+
+def _planned(change: FenceProducer) -> Transaction:
+    assert change.transaction is not None, "the change was not planned"
+    return change.transaction
+
+
+def _topics(transaction: Transaction) -> set[str]:
+    return {topic for topic, _ in transaction.partitions}
+
+
+async def _find_transaction(
+    admin: AdminClient, change: FenceProducer, brokers: Collection[int]
+) -> tuple[int, Transaction]:
+    """Return the broker among these that coordinates the ID, and its state. Raises AdapterError if there is none."""
+    name, prefix = change.transactional_id, f"{change.transactional_id} was not fenced"
+
+    async def describe(broker: int) -> tuple[Transaction, ...] | AdapterError:
+        try:
+            send = partial(describe_transactions, ids=[name])
+            return await admin.client.on_broker(ApiKey.DESCRIBE_TRANSACTIONS, broker, send)
+        except AdapterError as error:
+            return error
+
+    results = dict(zip(brokers, await asyncio.gather(*map(describe, brokers)), strict=True))
+    found = [
+        (broker, result[0]) for broker, result in results.items() if isinstance(result, tuple) and result
+    ]
+    if found:
+        return max(found, key=lambda entry: entry[1].producer_epoch)
+    code = ErrorCode.TRANSACTIONAL_ID_NOT_FOUND
+    if () in results.values():
+        raise RequestError(code, code.name, f"{prefix}: no such transactional ID exists.")
+    for error in results.values():
+        if isinstance(error, NotSupportedError):
+            raise NotSupportedError(f"{prefix}: looking up a transactional ID requires Kafka 3.0 or later.")
+        if isinstance(error, AuthorizationError | WrongClusterError):
+            raise with_message(error, f"{prefix}: {error}")
+    for broker, error in results.items():
+        if not (isinstance(error, RequestError) and error.code == ErrorCode.NOT_COORDINATOR):
+            raise NoResponseError(
+                f"{prefix}: broker {broker} may be its coordinator, but did not report it: {error}"
+            )
+    text = f"{prefix}: no such transactional ID exists, or its coordinator is down or has just moved."
+    raise RequestError(code, code.name, text)
+
+
+def _reject_completing(transaction: Transaction) -> None:
+    """Raise RequestError if the coordinator has already decided the outcome, which fencing cannot change."""
+    if transaction.state in COMPLETING_STATES:
+        code = ErrorCode.CONCURRENT_TRANSACTIONS
+        text = (
+            f"{transaction.transactional_id} was not fenced: its transaction is already completing "
+            f"({transaction.state}). If that lasts, check that its partitions have a leader and enough in-sync "
+            "replicas."
+        )
+        raise RequestError(code, code.name, text)
+
+
+def _plan_lines(transaction: Transaction) -> Iterator[str]:
+    """Yield the producer, the state of its transaction and a line for each topic in it."""
+    yield f"producer {transaction.producer_id}, epoch {transaction.producer_epoch}   → fenced"
+    if transaction.state != ONGOING:
+        yield f"no open transaction ({transaction.state})"
+        return
+    started = transaction.started_at
+    since = "" if started is None else f" since {iso_utc(round(started * 1000))}"
+    yield f"transaction open{since}   → aborted"
+    by_topic = Counter(topic for topic, _ in sorted(transaction.partitions))
+    for topic, count in list(by_topic.items())[:_MAX_PLAN_LINES]:
+        yield f"{topic}   {format_count(count, 'partition')}"
+    if len(by_topic) > _MAX_PLAN_LINES:
+        yield f"and {format_count(len(by_topic) - _MAX_PLAN_LINES, 'more topic')}"
+
+
+def _plan_warnings(transaction: Transaction, offline: Sequence[TopicPartition]) -> Iterator[str]:
+    """Yield warnings about the application, the discarded records and the partitions without a leader."""
+    yield "The producer gets a fatal error on its next request, which usually stops the application."
+    if transaction.state != ONGOING:
+        yield "Fencing does not end a hanging transaction. Use `ktui transaction abort` for that."
+        return
+    yield (
+        "read_committed consumers will never see the transaction's records, including those on topics that you "
+        "cannot describe. An application that commits in two phases, such as Flink, can lose them permanently."
+    )
+    if offline:
+        topic, index = offline[0]
+        yield (
+            f"{topic}-{index} has no leader. A KRaft coordinator skips such partitions, which leaves the "
+            "transaction hanging there."
+        )

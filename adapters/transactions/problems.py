@@ -1,0 +1,106 @@
+"""Turns the result of a transaction scan into problems, one per partition. Does no I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import (
+    TRANSACTION_KINDS,
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+)
+from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
+from ktui.adapters.transactions.verdict import TransactionStatus
+
+LATE_AFTER_S: Final = 20 * 60.0
+"""The age at which brokers count a transaction as late by default: `transaction.max.timeout.ms` plus 5 minutes."""
+MAX_LISTED_PARTITIONS: Final = 20
+"""The maximum number of partitions with a problem of their own, per kind. The others share one."""
+MAX_NAMED_GROUPS: Final = 10
+_COMPLETING_REASON: Final = "the coordinator has decided the outcome, but cannot write the marker"
+
+
+class TransactionProblems:
+    """A cache of the problems of the latest scan."""
+
+    def __init__(self) -> None:
+        self._scan: TransactionsSnapshot | None = None
+        self._problems: Sequence[Problem] = ()
+        self._causes: dict[str, str] = {}
+        """The key of the problem that each waiting group is blocked by."""
+
+    def current(self, scan: TransactionsSnapshot, limits: ProblemLimits) -> Sequence[Problem]:
+        """Return a problem for each partition with a hanging or late transaction."""
+        if scan is not self._scan:
+            found: dict[TopicPartition, tuple[Problem, PartitionTransaction]] = {}
+            # The first entry of a partition has the most serious status and the lowest offset.
+            for transaction in scan.transactions:
+                if (problem := _transaction_problem(transaction, scan.scanned_at or 0.0)) is not None:
+                    found.setdefault(transaction.topic_partition, (problem, transaction))
+            self._causes = {
+                group: problem.key
+                for problem, transaction in reversed(found.values())
+                if transaction.topic != OFFSETS_TOPIC
+                for group in transaction.groups or ()
+            }
+            problems = [problem for problem, _ in found.values() if not limits.ignores(problem)]
+            self._scan, self._problems = scan, _with_overflow(problems)
+        return self._problems
+
+    def link(self, group_problems: Iterable[Problem]) -> list[Problem]:
+        """Return the groups' problems, with the transaction that blocks a group as a possible cause."""
+        return [
+            replace(problem, may_follow_from=(*problem.may_follow_from, cause))
+            if problem.kind is ProblemKind.OPEN_TRANSACTION
+            and (cause := self._causes.get(problem.about.group or ""))
+            else problem
+            for problem in group_problems
+        ]
+
+
+def _transaction_problem(transaction: PartitionTransaction, now: float) -> Problem | None:
+    """Return the problem that a transaction causes, or None if it is live or may still end normally."""
+    groups, since = transaction.groups or (), transaction.first_seen
+    if transaction.status is TransactionStatus.HANGING:
+        kind, severity, step = ProblemKind.HANGING_TRANSACTION, Severity.RED, SuggestedAction.ABORT
+        reason = None
+    elif (
+        transaction.status is not TransactionStatus.LIVE and since is not None and now - since >= LATE_AFTER_S
+    ):
+        kind, severity, step = ProblemKind.LATE_TRANSACTION, Severity.AMBER, SuggestedAction.LOOK
+        reason = transaction.verdict.reason or _COMPLETING_REASON
+    else:
+        return None
+    about = ProblemSubject(
+        topic=transaction.topic,
+        partitions=(transaction.partition,),
+        place=str(transaction.partition),
+        start_offset=transaction.start_offset,
+        waiting_groups=groups[:MAX_NAMED_GROUPS],
+    )
+    effect = ProblemImpact(held_back=transaction.held_back, groups_waiting=len(groups) or None)
+    return Problem(kind, about, severity, since, effect, step, reason, is_at_least=transaction.predates_scans)
+
+
+def _with_overflow(problems: Sequence[Problem]) -> list[Problem]:
+    """Keep the oldest problems of each kind, so that their keys stay stable, and combine the rest into one."""
+    listed: list[Problem] = []
+    for kind in TRANSACTION_KINDS:
+        of_kind = sorted((p for p in problems if p.kind is kind), key=lambda p: (p.since or 0.0, p.key))
+        listed += of_kind[:MAX_LISTED_PARTITIONS]
+        if rest := of_kind[MAX_LISTED_PARTITIONS:]:
+            effect = ProblemImpact(count=len(rest), held_back=sum(p.effect.held_back or 0 for p in rest))
+            about = ProblemSubject(place="*")
+            listed.append(
+                replace(rest[0], about=about, effect=effect, next=SuggestedAction.LOOK, reason=None)
+            )
+    return listed

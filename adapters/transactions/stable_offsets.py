@@ -1,0 +1,158 @@
+"""Finds the partitions that an open transaction holds back, with two ListOffsets requests to each leader.
+
+This needs only Describe on the topics, and works on every Kafka version.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
+
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import describe_error_code
+from ktui.adapters.client.requests.offsets import wire
+from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
+from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+
+_NO_LEADER_REASON: Final = "the partition has no leader"
+_UNSUPPORTED_REASON: Final = "the server does not report last stable offsets"
+_OMITTED_REASON: Final = "the leader omitted the partition from its response"
+
+
+class HeldRange(NamedTuple):
+    """The offsets of one partition that `read_committed` consumers cannot read yet."""
+
+    stable: int
+    """The last stable offset."""
+    end: int
+    """The high watermark."""
+
+    @property
+    def size(self) -> int:
+        return self.end - self.stable
+
+
+@dataclass
+class OffsetScan:
+    """The partitions that are held back, and those that could not be read. All others have no open transaction."""
+
+    held: dict[TopicPartition, HeldRange] = field(default_factory=dict)
+    unread: dict[TopicPartition, str] = field(default_factory=dict)
+    """The reason for each partition that could not be read."""
+    rejected: list[TopicPartition] = field(default_factory=list)
+    """The unread partitions for which the broker returned an error, usually because the leader has moved."""
+
+    def has_failed(self, partition: TopicPartition) -> bool:
+        """Return whether the partition is unread although it has a leader that supports the request."""
+        return self.unread.get(partition) not in (None, _NO_LEADER_REASON, _UNSUPPORTED_REASON)
+
+
+async def scan_offsets(pool: LinkPool, topics: Iterable[Topic], *, timeout_s: float) -> OffsetScan:
+    """Compare the last stable offset of every partition of these topics with its high watermark.
+
+    Each leader gets exactly two requests, however many partitions it leads, and none is retried.
+    """
+    scan = OffsetScan()
+
+    async def scan_leader(leader: int, led: Sequence[wire.OffsetsEntry]) -> None:
+        try:
+            link = pool.link(leader, Lane.OFFSETS, timeout_s=timeout_s)
+            # In the other order, records that are written in between would look like an open transaction.
+            ends = await _list_offsets(link, led, read_committed=False)
+            stable = await _list_offsets(link, led, read_committed=True)
+        except AdapterError as error:
+            reason = (
+                _UNSUPPORTED_REASON if isinstance(error, NotSupportedError) else f"broker {leader}: {error}"
+            )
+            scan.unread.update(((name, index), reason) for name, indexes in led for index in indexes)
+        else:
+            await run_steps(_compare(scan, led, ends, stable))
+
+    leaders = await run_steps(_group_by_leader(scan, topics))
+    await asyncio.gather(*(scan_leader(leader, led) for leader, led in leaders.items()))
+    return scan
+
+
+async def read_offsets(client: KafkaClient, partitions: Collection[TopicPartition]) -> OffsetScan:
+    """Read the same offsets as `scan_offsets` for a few partitions, following leaders that have moved."""
+    scan = OffsetScan()
+    ends = await client.list_offsets(partitions, OffsetSpec.LATEST)
+    stable_offsets = await client.list_offsets(partitions, OffsetSpec.LATEST, read_committed=True)
+    for key, end in ends.items():
+        stable = stable_offsets[key]
+        if isinstance(end, AdapterError) or isinstance(stable, AdapterError):
+            scan.unread[key] = str(end if isinstance(end, AdapterError) else stable)
+        elif stable < end:
+            scan.held[key] = HeldRange(stable, end)
+    return scan
+
+
+def _group_by_leader(scan: OffsetScan, topics: Iterable[Topic]) -> Steps[dict[int, list[wire.OffsetsEntry]]]:
+    """Group the partitions by leader, and record those without one as unread."""
+    leaders: dict[int, list[wire.OffsetsEntry]] = {}
+    pace = StepTimer()
+    for topic in topics:
+        online = 0
+        for leader, indexes in partitions_by_leader(topic.table):
+            leaders.setdefault(leader, []).append((topic.name, indexes))
+            online += len(indexes)
+        if online < topic.partition_count:
+            offline = (index for index, leader in enumerate(column(topic.table, Column.LEADER)) if leader < 0)
+            scan.unread.update(((topic.name, index), _NO_LEADER_REASON) for index in offline)
+        if pace.is_over():
+            yield
+            pace.restart()
+    return leaders
+
+
+async def _list_offsets(link: Link, led: Sequence[wire.OffsetsEntry], *, read_committed: bool) -> EndOffsets:
+    """Send one ListOffsets request for the latest offsets, and decode its response incrementally."""
+    version = wire.version_for((await link.versions()).get(wire.API_KEY))
+    body = wire.encode(version, led, read_committed=read_committed)
+    is_flexible = wire.offsets_format(version).is_flexible
+    data = await link.request(wire.API_KEY, version, body, is_flexible=is_flexible)
+    return (await run_steps(decode(version, data))).answer
+
+
+def _compare(
+    scan: OffsetScan, led: Sequence[wire.OffsetsEntry], ends: EndOffsets, stable: EndOffsets
+) -> Steps[None]:
+    """Add one leader's held and unread partitions to the scan. The two responses may differ in their order."""
+    end_rows, stable_rows = (yield from _rows_by_topic(ends)), (yield from _rows_by_topic(stable))
+    pace = StepTimer()
+    for name, indexes in led:
+        topic_ends, topic_stable = end_rows.get(name, {}), stable_rows.get(name, {})
+        for index in indexes:
+            end_row, stable_row = topic_ends.get(index), topic_stable.get(index)
+            if end_row is None or stable_row is None:
+                scan.unread[name, index] = _OMITTED_REASON
+            elif code := ends.rows.errors[end_row] or stable.rows.errors[stable_row]:
+                scan.unread[name, index] = describe_error_code(code)
+                scan.rejected.append((name, index))
+            elif stable.offsets[stable_row] < ends.offsets[end_row]:
+                scan.held[name, index] = HeldRange(stable.offsets[stable_row], ends.offsets[end_row])
+        if pace.is_over():
+            yield
+            pace.restart()
+
+
+def _rows_by_topic(response: EndOffsets) -> Steps[Mapping[str, Mapping[int, int]]]:
+    """Return the row number of each partition in a response, by topic and partition index."""
+    found: dict[str, dict[int, int]] = {}
+    pace = StepTimer()
+    for name, first, end in response.rows.topics:
+        found.setdefault(name, {}).update(
+            zip(response.rows.indexes[first:end], range(first, end), strict=True)
+        )
+        if pace.is_over():
+            yield
+            pace.restart()
+    return found

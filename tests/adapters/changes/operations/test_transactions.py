@@ -1,0 +1,181 @@
+"""Aborting a transaction and fencing a producer: what is sent, and when nothing may be sent."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+
+from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.changes.executor import ChangePaths
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
+from ktui.adapters.changes.operations.fence_producer import FenceProducer
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConfigError, GuardError, RequestError, UnknownOutcomeError
+from tests.adapters.changes.audit_lines import Make, phases
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_transactions import HANGING_PRODUCER, CoordinatorState, LittleTransactions
+
+ABORT = AbortTransaction("orders", 0, 12)
+FENCE = FenceProducer("payer")
+Setup = Callable[[LittleTransactions], object]
+
+
+def listed_as(state: str) -> Setup:
+    return lambda fake: fake.states.update(app=CoordinatorState(HANGING_PRODUCER, state, (("orders", 0),)))
+
+
+NOT_HANGING: dict[str, Setup] = {
+    "ktui transaction fence app": listed_as("Ongoing"),
+    r"completing \(PrepareCommit\)": listed_as("PrepareCommit"),
+    "still loading": lambda fake: fake.errors.update({ApiKey.LIST_TRANSACTIONS: (14, None)}),
+    "may be hidden": lambda fake: fake.errors.update({ApiKey.DESCRIBE_TRANSACTIONS: (53, None)}),
+    "start at: 20": lambda fake: fake.open.update({("orders", 0, HANGING_PRODUCER): 20}),
+    "has none": lambda fake: fake.open.clear(),
+    "has no leader": lambda fake: fake.admin.put("orders", ((1, 2), (2, 3)), leaderless=(0,)),
+    "Kafka 2.8": lambda fake: fake.admin.link.answers.pop(ApiKey.DESCRIBE_PRODUCERS),
+}
+
+
+@pytest.fixture
+def fake(admin: FakeAdmin) -> LittleTransactions:
+    return LittleTransactions(admin)
+
+
+@pytest.mark.parametrize(("reported", "sent"), [(-1, 0), (5, 5)])
+async def test_the_marker_uses_the_epochs_that_the_leader_reported(
+    fake: LittleTransactions, operator_of: Make, reported: int, sent: int
+) -> None:
+    fake.coordinator_epoch = reported
+    executor = operator_of()
+    plan = await executor.plan(ABORT)
+    assert "holds back 28 offsets" in plan.facts[0]
+    outcome = await executor.apply(plan, typed="orders")
+    assert (outcome.sentence, outcome.notes) == ("Aborted the transaction at offset 12 of orders-0.", ())
+    ((_, request),) = fake.admin.link.changes
+    (marker,) = request.markers
+    assert (marker.producer_id, marker.producer_epoch, marker.coordinator_epoch) == (7, 2, sent)
+    assert (marker.transaction_result, marker.transaction_version) == (False, 0)
+
+
+@pytest.mark.parametrize("reason", NOT_HANGING)
+async def test_the_verdict_is_checked_for_the_plan_and_again_before_sending(
+    fake: LittleTransactions, operator_of: Make, paths: ChangePaths, reason: str
+) -> None:
+    executor = operator_of()
+    plan = await executor.plan(ABORT)
+    NOT_HANGING[reason](fake)
+    with pytest.raises(GuardError, match=reason):
+        await executor.plan(ABORT)
+    with pytest.raises(GuardError, match=reason):
+        await executor.apply(plan, typed="orders")
+    assert fake.admin.link.changes == []
+    assert [phase for phase, _ in phases(paths)] == ["refused"]
+
+
+async def test_a_new_coordinator_epoch_since_the_plan_stops_the_abort(
+    fake: LittleTransactions, operator_of: Make
+) -> None:
+    executor = operator_of()
+    plan = await executor.plan(ABORT)
+    fake.coordinator_epoch = 3
+    with pytest.raises(GuardError, match="since the plan was made"):
+        await executor.apply(plan, typed="orders")
+
+
+async def test_the_outcome_names_the_next_transaction_that_holds_the_partition(
+    fake: LittleTransactions, operator_of: Make
+) -> None:
+    fake.open["orders", 0, 9] = 25
+    executor = operator_of()
+    outcome = await executor.apply(await executor.plan(ABORT), typed="orders")
+    assert outcome.notes[0].startswith("orders-0 is still held back at offset 25.")
+
+
+@pytest.mark.parametrize(
+    ("code", "error"),
+    [
+        (ErrorCode.INVALID_PRODUCER_EPOCH, RequestError),
+        (ErrorCode.TRANSACTION_COORDINATOR_FENCED, RequestError),
+        (ErrorCode.NOT_LEADER_OR_FOLLOWER, UnknownOutcomeError),
+    ],
+)
+async def test_a_failed_marker_is_never_sent_again(
+    fake: LittleTransactions, operator_of: Make, code: int, error: type[Exception]
+) -> None:
+    fake.errors[ApiKey.WRITE_TXN_MARKERS] = (code, None)
+    executor = operator_of()
+    with pytest.raises(error):
+        await executor.apply(await executor.plan(ABORT), typed="orders")
+    assert len(fake.admin.link.changes) == 1
+
+
+async def test_alter_replaces_cluster_action_on_a_recent_broker(
+    fake: LittleTransactions, operator_of: Make
+) -> None:
+    assert "Cannot check your permissions" in (await operator_of().plan(ABORT)).warnings[-1]
+    fake.admin.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.DESCRIBE})
+    (refusal,) = (await operator_of().plan(ABORT)).refusals
+    assert refusal.sentence.endswith("Requires ClusterAction on Cluster or Alter on Cluster.")
+    fake.admin.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.ALTER})
+    assert (await operator_of().plan(ABORT)).refusals == ()
+
+
+async def test_fencing_respects_the_protected_topics_of_the_transaction(
+    fake: LittleTransactions, operator_of: Make
+) -> None:
+    plan = await operator_of(ConnectionConfig(protected_topics=("ord*",))).plan(FENCE)
+    assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
+
+
+async def test_the_plans_warn_of_markers_that_are_skipped(
+    fake: LittleTransactions, operator_of: Make
+) -> None:
+    fake.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
+    assert (await operator_of().plan(FENCE)).warnings[-1].startswith("orders-1 has no leader.")
+    fake.states["app"] = CoordinatorState(HANGING_PRODUCER, "CompleteCommit")
+    assert "app was committed" in (await operator_of().plan(ABORT)).warnings[1]
+
+
+async def test_fencing_never_creates_a_transactional_id(fake: LittleTransactions, operator_of: Make) -> None:
+    with pytest.raises(RequestError, match="no such transactional ID exists"):
+        await operator_of().plan(FenceProducer("payr"))
+    for name in ("", "x" * 40_000, "\udc80"):
+        with pytest.raises(ConfigError):
+            await operator_of().plan(FenceProducer(name))
+    assert fake.admin.link.changes == []
+
+
+@pytest.mark.parametrize(
+    ("current", "reason"),
+    [
+        (CoordinatorState(8, "CompleteCommit"), "has ended"),
+        (CoordinatorState(8, "Ongoing", (("orders", 1),), started_at=2_000), "has ended"),
+        (CoordinatorState(8, "Ongoing", (("orders", 1), ("payments", 0))), "started writing to payments"),
+        (CoordinatorState(8, "PrepareCommit", (("orders", 1),)), "already completing"),
+    ],
+)
+async def test_fencing_stops_if_the_transaction_has_changed_since_the_plan(
+    fake: LittleTransactions, operator_of: Make, current: CoordinatorState, reason: str
+) -> None:
+    executor = operator_of()
+    plan = await executor.plan(FENCE)
+    fake.states["payer"] = current
+    with pytest.raises(RequestError, match=reason):
+        await executor.apply(plan, typed="payer")
+    assert fake.admin.link.changes == []
+
+
+async def test_fencing_is_incomplete_while_the_markers_cannot_be_delivered(
+    fake: LittleTransactions, operator_of: Make
+) -> None:
+    fake.delivers_markers = False
+    executor = operator_of()
+    outcome = await executor.apply(await executor.plan(FENCE), typed="payer")
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert "has not written all abort markers" in outcome.sentence

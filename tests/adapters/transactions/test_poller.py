@@ -1,0 +1,203 @@
+"""The cluster-wide scan: its request budget, its suspects, and the problems and alerts that follow from it."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import Counter
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.alerts import causes
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.coordinator_partition import coordinator_partition
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, GroupType
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.groups.waiting import WaitingGroups
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.limits import NO_LIMITS
+from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
+from ktui.adapters.transactions.poller import TransactionPoller
+from ktui.adapters.transactions.problems import LATE_AFTER_S, MAX_LISTED_PARTITIONS, TransactionProblems
+from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
+from tests.adapters.changes.little_transactions import LittleTransactions
+from tests.support.virtual_time import run_virtual
+from tests.tui.builders import broker, kraft, topic
+
+OFFSETS = "__consumer_offsets"
+
+
+def cluster(partitions: int = 2) -> ClusterSnapshot:
+    return kraft(
+        [topic("orders", partitions, brokers=(1,)), topic(OFFSETS, 2, brokers=(1,))], brokers=(broker(1),)
+    )
+
+
+@dataclass
+class Scanner:
+    snapshot: ClusterSnapshot = field(default_factory=cluster)
+    fake: LittleTransactions = field(default_factory=lambda: LittleTransactions(FakeAdmin()))
+    latest: TransactionsSnapshot = NOT_SCANNED
+
+    def __post_init__(self) -> None:
+        pool = _FakePool(self.fake.admin)
+        self.poller = TransactionPoller(pool, lambda: self.snapshot, self._take, timeout_s=1)
+
+    def _take(self, scan: TransactionsSnapshot) -> None:
+        self.latest = scan
+
+    @property
+    def requests(self) -> Counter[ApiKey]:
+        return Counter(api for api, _ in self.fake.admin.link.sent)
+
+    async def background(self) -> list[tuple[str, str]]:
+        scan = await self.poller.scan(only_suspects=True)
+        return [(transaction.partition_name, transaction.status) for transaction in scan.transactions]
+
+    @property
+    def state(self) -> ClusterState:
+        problems = ProblemDetector().check(self.snapshot, transactions=self.latest, now=time.time())
+        return ClusterState(self.snapshot, problems=problems, transactions=self.latest)
+
+    @property
+    def problems(self) -> list[str]:
+        return sorted(problem.key for problem in self.state.problems.of(*TRANSACTION_KINDS))
+
+    def has_recovered(self, name: str) -> bool:
+        return causes.is_confirmed_recovered(ProblemKind.HANGING_TRANSACTION, name, self.state, 3_600)
+
+
+@pytest.mark.parametrize("pace", [0.25, 1.0])
+def test_without_suspects_each_broker_gets_two_requests_a_minute(
+    monkeypatch: pytest.MonkeyPatch, pace: float
+) -> None:
+    """A busy producer always has a transaction open, but never the same one twice."""
+    scanner = Scanner(kraft([topic("orders", 6), topic("others", 3)]))
+    scanner.fake.open.clear()
+    scanner.poller.pace = pace
+
+    async def run_ten_minutes() -> None:
+        running = asyncio.create_task(scanner.poller.run())
+        for minute in range(10):
+            await asyncio.sleep(59)
+            scanner.fake.open["orders", 1, 8] = minute
+            scanner.poller.refresh()
+            await asyncio.sleep(1)
+        running.cancel()
+
+    run_virtual(run_ten_minutes(), monkeypatch)
+    assert scanner.requests == {ApiKey.LIST_OFFSETS: 10 * 3 * 2}
+
+
+async def test_a_leader_gets_two_requests_however_many_partitions_it_leads() -> None:
+    scanner = Scanner(cluster(5_001))
+    scanner.fake.open.clear()
+    assert await scanner.background() == []
+    assert scanner.requests == {ApiKey.LIST_OFFSETS: 2}
+
+
+async def test_the_first_scan_examines_everything_and_later_ones_what_has_not_moved() -> None:
+    scanner = Scanner()
+    assert await scanner.background() == [
+        (f"{OFFSETS}-0", "hanging"),
+        ("orders-0", "hanging"),
+        ("orders-1", "live"),
+    ]
+    assert scanner.problems == [f"hanging-transaction:{OFFSETS}:0", "hanging-transaction:orders:0"]
+    scanner.fake.open = {("orders", 1, 9): 35}
+    assert await scanner.background() == []
+    assert await scanner.background() == [("orders-1", "hanging")]
+    (problem,) = scanner.state.problems.of(*TRANSACTION_KINDS)
+    assert (problem.about.start_offset, problem.effect.held_back, problem.is_at_least) == (35, 5, False)
+
+
+async def test_an_alert_resolves_only_after_a_scan_has_shown_the_topic_clear() -> None:
+    scanner = Scanner()
+    assert not scanner.has_recovered("orders")
+    await scanner.background()
+    sightings = causes.problem_sightings(scanner.state, lambda _: {})
+    assert [s.subject for s in sightings if s.kind == "hanging-transaction"] == [OFFSETS, "orders"]
+
+    scanner.fake.errors[ApiKey.LIST_TRANSACTIONS] = (ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, None)
+    await scanner.background()
+    assert (scanner.problems, scanner.has_recovered("orders")) == ([], False)
+
+    scanner.fake.errors = {ApiKey.LIST_OFFSETS: (ErrorCode.KAFKA_STORAGE_ERROR, None)}
+    assert ("orders-0", "unknown") in await scanner.background()
+    assert ("transactions" in scanner.state.problems.not_known, scanner.has_recovered("orders")) == (
+        False,
+        False,
+    )
+    await scanner.background()
+    assert [sighting.key for sighting in causes.partly_blind_sightings(scanner.state)] == [
+        "watcher-blind:transactions"
+    ]
+
+    scanner.fake.errors = {}
+    del scanner.fake.open["orders", 0, 7]
+    await scanner.background()
+    assert (scanner.has_recovered("orders"), scanner.has_recovered(OFFSETS)) == (True, False)
+
+
+async def test_without_read_a_transaction_is_late_after_twenty_minutes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    scanner, began = Scanner(), time.time()
+    scanner.fake.open = {("orders", 0, 7): 12}
+    scanner.fake.errors[ApiKey.DESCRIBE_PRODUCERS] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
+    for elapsed_s, expected in (
+        (0, []),
+        (LATE_AFTER_S - 1, []),
+        (LATE_AFTER_S, ["late-transaction:orders:0"]),
+    ):
+        monkeypatch.setattr(time, "time", lambda now=began + elapsed_s: now)
+        assert await scanner.background() == [("orders-0", "unknown")]
+        assert scanner.problems == expected
+    assert "needs Read on topic orders" in (scanner.state.problems.of(*TRANSACTION_KINDS)[0].reason or "")
+
+
+async def test_many_hanging_transactions_share_one_last_problem() -> None:
+    scanner = Scanner(cluster(150))
+    scanner.fake.open = {("orders", index, 7): 12 for index in range(150)}
+    await scanner.background()
+    assert len(scanner.problems) == MAX_LISTED_PARTITIONS + 1
+    assert scanner.state.problems.by_key["hanging-transaction:*"].effect.count == 150 - MAX_LISTED_PARTITIONS
+
+
+def groups(**committed: int | None) -> GroupsSnapshot:
+    listed = {name: GroupListing(name, 1, GroupType.CLASSIC, "consumer", "Stable") for name in committed}
+    details = {
+        name: GroupDetail(name, parts=(GroupPartition("orders", 0, offset, 40, None),))
+        for name, offset in committed.items()
+    }
+    return GroupsSnapshot(1, True, tuple(listed.values()), listed, details)
+
+
+async def test_the_groups_that_have_not_passed_a_transaction_wait_for_it() -> None:
+    scanner, waiting = Scanner(), WaitingGroups()
+    scan, known = await scanner.poller.scan(), groups(at=12, before=11, new=None, past=13)
+
+    def names(groups: GroupsSnapshot) -> dict[str, Any]:
+        return {
+            t.partition_name: t.groups for t in waiting.attach(scan, groups, scanner.snapshot).transactions
+        }
+
+    stored = tuple(name for name in known.by_name if coordinator_partition(name, 2) == 0)
+    assert 0 < len(stored) < len(known.by_name)
+    assert names(known) == {f"{OFFSETS}-0": stored, "orders-0": ("at", "before", "new"), "orders-1": ()}
+    joined = waiting.attach(scan, known, scanner.snapshot)
+    assert waiting.attach(scan, replace(known), scanner.snapshot) is joined
+    assert names(replace(known, details={}))["orders-0"] is None
+
+    problems = TransactionProblems()
+    problems.current(joined, NO_LIMITS)
+    blocked = (
+        Problem(ProblemKind.OPEN_TRANSACTION, ProblemSubject(group=g), Severity.AMBER) for g in ("at", "past")
+    )
+    assert [p.may_follow_from for p in problems.link(blocked)] == [("hanging-transaction:orders:0",), ()]

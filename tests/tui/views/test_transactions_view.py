@@ -1,0 +1,103 @@
+"""Hanging and live transactions in the console: from their problems to their remedies with one key."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.adapters.transactions.model import TransactionsSnapshot
+from ktui.adapters.transactions.poller import TransactionPoller
+from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
+from tests.adapters.changes.little_transactions import LittleTransactions
+from tests.tui.builders import broker, kraft, topic
+from tests.tui.harness import Console, console
+from tests.tui.scripted_feed import SilentPool
+
+SNAPSHOT = kraft([topic("orders", 2, brokers=(1,))], brokers=(broker(1),))
+
+
+@asynccontextmanager
+async def scanned(folder: Path, **settings: Any) -> AsyncIterator[tuple[Console, LittleTransactions]]:
+    """Run the console after a scan has found orders-0 hanging and orders-1 live, with `billing` waiting for both."""
+    fake = LittleTransactions(FakeAdmin())
+    executor = ChangeExecutor(
+        fake.admin, ConnectionConfig(), paths=ChangePaths(folder / "audit", folder / "deleted")
+    )
+
+    def publish(scan: TransactionsSnapshot) -> None:
+        transactions = tuple(replace(transaction, groups=("billing",)) for transaction in scan.transactions)
+        ui.feed.give(transactions=replace(scan, transactions=transactions))
+
+    poller = TransactionPoller(_FakePool(fake.admin), lambda: SNAPSHOT, publish, timeout_s=1)
+    cluster = SimpleNamespace(operator=executor, pool=SilentPool(), transactions=poller)
+    async with console(SNAPSHOT, cluster=cluster, **settings) as ui:
+        await poller.scan(only_suspects=True)
+        await ui.until(lambda: "orders-0 has a hanging transaction" in ui.text)
+        yield ui, fake
+
+
+async def confirm(ui: Console, key: str, plan_text: str, name: str, outcome: str) -> None:
+    await ui.press(key)
+    await ui.until(lambda: plan_text in ui.text)
+    await ui.type(name)
+    await ui.press("enter")
+    await ui.until(lambda: outcome in ui.text)
+
+
+async def test_one_key_leads_from_the_problem_to_the_abort(tmp_path: Path) -> None:
+    async with scanned(tmp_path) as (ui, fake):
+        await ui.press("5")
+        await ui.until(lambda: "Affects  billing" in ui.text)
+        assert "28 offsets held back" in ui.text
+        await confirm(ui, "H", "will never see", "orders", "Aborted the transaction at offset 12")
+        assert [api for api, _ in fake.admin.link.changes] == [ApiKey.WRITE_TXN_MARKERS]
+
+
+async def test_the_key_that_the_overview_suggests_works_there(tmp_path: Path) -> None:
+    async with scanned(tmp_path) as (ui, _):
+        await ui.press("H")
+        await ui.until(lambda: "open since offset 12" in ui.text)
+
+
+async def test_one_key_leads_from_a_blocked_group_to_fencing(tmp_path: Path) -> None:
+    async with scanned(tmp_path) as (ui, _):
+        blocked = Problem(ProblemKind.OPEN_TRANSACTION, ProblemSubject(group="billing"), Severity.AMBER)
+        assert ui.feed.on_picture is not None
+        ui.feed.on_picture(replace(ui.feed.picture, problems=ProblemsSnapshot((blocked,))))
+        await ui.press("5")
+        await ui.until(lambda: "fence" in ui.keys)
+        await confirm(ui, "ctrl+k", "fatal error", "payer", "Fenced payer")
+
+
+async def test_the_screen_offers_only_the_remedy_that_fits_the_verdict(tmp_path: Path) -> None:
+    async with scanned(tmp_path) as (ui, fake):
+        await ui.press("5")
+        await ui.until(lambda: "Affects" in ui.text)
+        await ui.press("enter")
+        await ui.until(lambda: "no transaction coordinator knows its producer" in ui.text)
+        assert "1 hanging  1 live" in ui.text
+        assert ("abort" in ui.keys, "fence" in ui.keys) == (True, False)
+        await ui.press("down")
+        await ui.until(lambda: "fence" in ui.keys)
+        await ui.press("H")
+        assert "abort" not in ui.keys
+        assert "╭" not in ui.text
+        fake.open.clear()
+        await ui.pass_time(11)
+        await ui.until(lambda: "No open transactions." in ui.text)
+
+
+async def test_without_its_key_the_problem_names_the_command(tmp_path: Path) -> None:
+    async with scanned(tmp_path, keymap={"problems": "H", "abort-transaction": ""}) as (ui, _):
+        await ui.press("H")
+        await ui.until(lambda: "Affects" in ui.text)
+        assert "Next: :abort-transaction" in ui.text
