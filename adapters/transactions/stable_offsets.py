@@ -6,8 +6,11 @@ This needs only Describe on the topics, and works on every Kafka version.
 from __future__ import annotations
 
 import asyncio
+from bisect import bisect_right
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import compress, count
+from operator import itemgetter, lt
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
@@ -15,12 +18,12 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import describe_error_code
 from ktui.adapters.client.requests.offsets import wire
-from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
+from ktui.adapters.client.requests.offsets.table import EndOffsets, OffsetRows, decode
 from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.cluster.partitions import Column, column, partitions_by_leader
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
-from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
 
 _NO_LEADER_REASON: Final = "the partition has no leader"
 _UNSUPPORTED_REASON: Final = "the server does not report last stable offsets"
@@ -72,7 +75,9 @@ async def scan_offsets(pool: LinkPool, topics: Iterable[Topic], *, timeout_s: fl
             reason = (
                 _UNSUPPORTED_REASON if isinstance(error, NotSupportedError) else f"broker {leader}: {error}"
             )
-            scan.unread.update(((name, index), reason) for name, indexes in led for index in indexes)
+            for chunk in step_chunks((name, index) for name, indexes in led for index in indexes):
+                scan.unread.update(dict.fromkeys(chunk, reason))
+                await asyncio.sleep(0)
         else:
             await run_steps(_compare(scan, led, ends, stable))
 
@@ -126,6 +131,14 @@ def _compare(
     scan: OffsetScan, led: Sequence[wire.OffsetsEntry], ends: EndOffsets, stable: EndOffsets
 ) -> Steps[None]:
     """Add one leader's held and unread partitions to the scan. The two responses may differ in their order."""
+    if _are_aligned(ends.rows, stable.rows, sum(len(indexes) for _, indexes in led)):
+        topics = ends.rows.topics
+        for rows in step_chunks(compress(count(), map(lt, stable.offsets, ends.offsets))):
+            for row in rows:
+                name, _, _ = topics[bisect_right(topics, row, key=itemgetter(1)) - 1]
+                scan.held[name, ends.rows.indexes[row]] = HeldRange(stable.offsets[row], ends.offsets[row])
+            yield
+        return
     end_rows, stable_rows = (yield from _rows_by_topic(ends)), (yield from _rows_by_topic(stable))
     pace = StepTimer()
     for name, indexes in led:
@@ -142,6 +155,12 @@ def _compare(
         if pace.is_over():
             yield
             pace.restart()
+
+
+def _are_aligned(first: OffsetRows, second: OffsetRows, requested: int) -> bool:
+    """Return whether both responses list every requested partition, in the same order and without an error."""
+    is_same = first.topics == second.topics and first.indexes == second.indexes
+    return is_same and len(first.indexes) == requested and not (any(first.errors) or any(second.errors))
 
 
 def _rows_by_topic(response: EndOffsets) -> Steps[Mapping[str, Mapping[int, int]]]:

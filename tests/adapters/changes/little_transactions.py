@@ -46,6 +46,8 @@ class LittleTransactions:
     """The error code with which a request fails without any effect."""
     coordinator_epoch: int = -1
     delivers_markers: bool = True
+    reorders: bool = False
+    """Whether the responses for the two isolation levels list the topics in a different order."""
 
     def __post_init__(self) -> None:
         self.admin.put("orders", ((1, 2), (2, 3)))
@@ -88,8 +90,7 @@ class LittleTransactions:
             }
             for topic in request.topics
         ]
-        # Brokers respond in any order.
-        return {"topics": topics[::-1] if request.isolation_level else topics}
+        return {"topics": topics[::-1] if request.isolation_level and self.reorders else topics}
 
     def _describe_producers(self, request: Any) -> Mapping[str, Any]:
         def partition(topic: str, index: int) -> Mapping[str, Any]:

@@ -102,8 +102,10 @@ async def test_a_leader_gets_two_requests_however_many_partitions_it_leads() -> 
     assert scanner.requests == {ApiKey.LIST_OFFSETS: 2}
 
 
-async def test_the_first_scan_examines_everything_and_later_ones_what_has_not_moved() -> None:
+@pytest.mark.parametrize("reorders", [False, True])
+async def test_the_first_scan_examines_everything_and_later_ones_what_has_not_moved(reorders: bool) -> None:
     scanner = Scanner()
+    scanner.fake.reorders = reorders
     assert await scanner.background() == [
         (f"{OFFSETS}-0", "hanging"),
         ("orders-0", "hanging"),
