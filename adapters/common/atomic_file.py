@@ -19,8 +19,9 @@ def write_atomically(path: Path, data: bytes, *, mode: int = 0o666, sync: bool =
     descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
     try:
         with os.fdopen(descriptor, "wb") as file:
-            if target.exists():
-                os.fchmod(descriptor, stat.S_IMODE(target.stat().st_mode))
+            # SMB mounts give all files the same mode, and can refuse any chmod.
+            if target.exists() and (old_mode := target.stat().st_mode) != os.fstat(descriptor).st_mode:
+                os.fchmod(descriptor, stat.S_IMODE(old_mode))
             file.write(data)
             if sync:
                 file.flush()

@@ -39,3 +39,16 @@ def test_a_failed_write_leaves_the_old_content_and_no_temporary_file(tmp_path, m
 
     assert path.read_text() == "old"
     assert list(tmp_path.glob("*state*")) == [path]
+
+
+def test_a_file_is_replaced_on_a_file_system_that_refuses_chmod(tmp_path, monkeypatch):
+    def refuse(descriptor, mode):
+        raise OSError(errno.EPERM, "Operation not permitted")
+
+    path = tmp_path / "state"
+    monkeypatch.setattr(os, "fchmod", refuse)
+
+    write_atomically(path, b"old")
+    write_atomically(path, b"new")
+
+    assert path.read_text() == "new"
