@@ -20,8 +20,8 @@ from kazoo.client import KazooClient
 
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.tui.tty.terminal import tune_for_responsiveness
+from tests.benchmarks.observed_source import ObservedSource, loaded_source
 from tests.benchmarks.process_costs import quantile, resident_mb
-from tests.benchmarks.told_source import ToldSource, told_source
 from tests.support.clients.raw_zookeeper import RawZooKeeper, replicas_of, state_path, topic_name
 from tests.support.clusters.big_zookeeper import OLD_EPOCHS, BigZooKeeper
 from tests.support.figures import Report
@@ -122,7 +122,7 @@ def expected_rows(epoch: int) -> dict[tuple[str, int], tuple[int, int]]:
 async def test_loading(big: BigZooKeeper, report: Report) -> None:
     loads: list[float] = []
     for _ in range(RUNS):
-        async with told_source(big.address) as (told, seconds):
+        async with loaded_source(big.address) as (told, seconds):
             assert sum(len(table) for table in told.tables.values()) == big.total * 24
             loads.append(seconds)
     plain = await asyncio.to_thread(plain_gets, big.address, PLAIN_GETS) * big.total / PLAIN_GETS
@@ -137,7 +137,7 @@ async def test_loading(big: BigZooKeeper, report: Report) -> None:
 async def test_a_storm(big: BigZooKeeper, report: Report) -> None:
     epoch = next(epochs)
     threads = threading.active_count()
-    async with told_source(big.address) as (told, _):
+    async with loaded_source(big.address) as (told, _):
         running = threading.active_count()
         with pings(big) as waits:
             async with storm(big, epoch) as process:
@@ -165,7 +165,7 @@ async def test_a_reconnect_in_the_middle_of_a_storm(
 
     monkeypatch.setattr(KazooSession, "start", noted)
     epoch = next(epochs)
-    async with told_source(big.address) as (told, _), storm(big, epoch) as process:
+    async with loaded_source(big.address) as (told, _), storm(big, epoch) as process:
         await asyncio.sleep(STORM_S / 2)
         sessions[-1]._client._connection._socket._sock.shutdown(2)
         began = time.monotonic()
@@ -199,7 +199,7 @@ async def test_the_console_in_a_storm(big: BigZooKeeper, report: Report) -> None
     assert statistics.median(answers) < KEY_S
 
 
-def exact(told: ToldSource, epoch: int) -> None:
+def exact(told: ObservedSource, epoch: int) -> None:
     """Every write was told, none twice, and the tables say what was written."""
     from ktui.adapters.cluster.partitions import partition_at
 

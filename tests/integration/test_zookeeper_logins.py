@@ -25,7 +25,7 @@ from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
 from ktui.adapters.zookeeper.connection.zk_config import parse_zk_config
 from ktui.adapters.zookeeper.source import ZooKeeperSource
-from tests.benchmarks.told_source import ToldSource
+from tests.benchmarks.observed_source import ObservedSource
 from tests.support.clients.raw_zookeeper import RawZooKeeper, state
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.zookeeper]
@@ -129,9 +129,9 @@ def fill(port: int) -> None:
     writer.close()
 
 
-async def told(server: Server, config: str, *, tls: bool = False, wants: str | None = None) -> ToldSource:
+async def told(server: Server, config: str, *, tls: bool = False, wants: str | None = None) -> ObservedSource:
     """What a source says that reads with these settings: everything, or a fault with these words."""
-    told = ToldSource(f"{HOST}:{server.tls_port if tls else server.port}")
+    told = ObservedSource(f"{HOST}:{server.tls_port if tls else server.port}")
     ensemble = parse_ensemble(f"localhost:{server.tls_port if tls else server.port}", "-z")
     told.source = ZooKeeperSource(ensemble, parse_zk_config(config, "zk.properties"))
     running = asyncio.create_task(told.source.run(told.sink))

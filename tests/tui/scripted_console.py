@@ -12,8 +12,8 @@ from tests.tui.builders import small
 from tests.tui.scripted_feed import ScriptedFeed
 
 
-class TellingFeed(ScriptedFeed):
-    """Gives its one picture as soon as it is started."""
+class OneStateFeed(ScriptedFeed):
+    """A feed that publishes a single cluster state as soon as it starts."""
 
     def start(self, *listeners: Any) -> None:
         super().start(*listeners)
@@ -21,7 +21,7 @@ class TellingFeed(ScriptedFeed):
 
 
 if __name__ == "__main__":
-    feed = TellingFeed()
+    feed = OneStateFeed()
     KtuiApp(
         feed,
         ConsoleSettings("local", first_screen="topics", look=resolve_appearance(Config())),

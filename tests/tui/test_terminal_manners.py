@@ -76,7 +76,8 @@ def test_this_module_imports_nothing_of_textual() -> None:
 
 def test_a_process_that_ought_to_end_is_ended() -> None:
     program = (
-        "import time\nfrom ktui.tui.tty import terminal\nterminal.end_at_latest(7, 0.1)\ntime.sleep(3600)\n"
+        "import time\nfrom ktui.tui.tty import terminal\n"
+        "terminal.schedule_forced_exit(7, 0.1)\ntime.sleep(3600)\n"
     )
     done = subprocess.run(
         [sys.executable, "-c", program],

@@ -46,7 +46,7 @@ async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
 
 async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyPatch) -> None:
     for module in ("advertised", "mode_and_log_dirs"):
-        monkeypatch.setattr(f"ktui.adapters.polling.{module}.QUICK_S", PROCESS_PATIENCE_S, raising=False)
+        monkeypatch.setattr(f"ktui.adapters.polling.{module}.QUICK_TIMEOUT_S", PROCESS_PATIENCE_S)
     connect = AsyncMock()
     monkeypatch.setattr(AdvertisedPoller, "_connect", connect)
     with refusing(MISSING, throttle_ms=300) as distant, refusing(MISSING) as server:

@@ -42,7 +42,7 @@ class Pager(Receiver):
                 await asyncio.sleep(0.005)
 
 
-class ScriptedSight:
+class ScriptedSupervisor:
     def __init__(self, limits: ProblemLimits) -> None:
         self.limits = limits
         self.picture = ClusterState()
@@ -79,7 +79,7 @@ class ScriptedWatcher(ClusterWatcher):
                 **more,
             )
         )
-        self.script = ScriptedSight(ProblemLimits(ignore=tuple(ignore)) if ignore else NO_LIMITS)
+        self.script = ScriptedSupervisor(ProblemLimits(ignore=tuple(ignore)) if ignore else NO_LIMITS)
         self.sight = cast(Any, self.script)
         self._unavailable_at = -inf
 

@@ -44,7 +44,7 @@ exec(sys.argv[2])
     [
         pytest.param("feed.stop(0); time.sleep(0.05); terminal.leave(0, feed)", id="quit"),
         pytest.param("terminal.abandon()", id="terminal-closed"),
-        pytest.param("terminal.end_now(130)", id="interrupted-while-loading"),
+        pytest.param("terminal.exit_now(130)", id="interrupted-while-loading"),
     ],
 )
 async def test_exit_waits_for_the_response(

@@ -1,4 +1,4 @@
-"""A running source of a big ZooKeeper, and every change that it told, counted partition by partition."""
+"""Runs a ZooKeeper source and counts the changes that it reports for each partition."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
-class ToldSource:
-    """Tables by topic; `changes` counts how often each partition was told as another one."""
+class ObservedSource:
+    """A ZooKeeper source, with the latest table of each topic and the number of changes to each partition."""
 
     def __init__(self, address: str, config: ZkConfig = NO_ZK_CONFIG) -> None:
         self.source = ZooKeeperSource(parse_ensemble(address, "-z"), config)
@@ -25,7 +25,6 @@ class ToldSource:
         self.changes: Counter[tuple[str, int]] = Counter()
         self.faults: dict[str, str] = {}
         self.is_complete = False
-        self.told_at = 0.0
 
     def sink(self, events: Sequence[ClusterEvent]) -> None:
         for event in events:
@@ -33,7 +32,6 @@ class ToldSource:
                 for topic in event.topics:
                     self._take(topic.name, topic.table)
                 self.is_complete |= event.is_complete
-                self.told_at = time.monotonic()
             elif isinstance(event, SourceState):
                 self.faults.pop(event.what, None)
                 if event.reason is not None:
@@ -62,16 +60,16 @@ class ToldSource:
 
 
 @asynccontextmanager
-async def told_source(
+async def loaded_source(
     address: str, config: ZkConfig = NO_ZK_CONFIG
-) -> AsyncIterator[tuple[ToldSource, float]]:
-    """A source that has told everything, and the seconds that this took from connecting."""
-    told = ToldSource(address, config)
+) -> AsyncIterator[tuple[ObservedSource, float]]:
+    """Yield a source that has finished its initial load, and the seconds that connecting and loading took."""
+    observed = ObservedSource(address, config)
     began = time.monotonic()
-    run = asyncio.create_task(told.source.run(told.sink))
+    run = asyncio.create_task(observed.source.run(observed.sink))
     try:
-        await told.until(lambda: told.is_complete, 60)
-        yield told, time.monotonic() - began
+        await observed.until(lambda: observed.is_complete, 60)
+        yield observed, time.monotonic() - began
     finally:
         run.cancel()
         with contextlib.suppress(asyncio.CancelledError):
