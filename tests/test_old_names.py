@@ -132,3 +132,32 @@ def test_a_method_alias_finds_the_override_of_a_subclass() -> None:
 def test_an_unknown_name_in_a_current_module_is_an_import_error() -> None:
     with pytest.raises(ImportError, match="cannot import name 'nonsense'"):
         from ktui.adapters.common.errors import nonsense  # noqa: F401
+
+
+def test_an_old_module_loads_while_another_thread_loads_the_table() -> None:
+    program = """
+import faulthandler, sys, threading
+import ktui.adapters.zookeeper
+from ktui.adapters.common import errors
+
+faulthandler.dump_traceback_later(60, exit=True)
+table_is_loading, finder_is_running = threading.Event(), threading.Event()
+
+def pause_table(frame, event, argument):
+    if frame.f_globals.get("__name__") == "ktui.old_names":
+        table_is_loading.set()
+        finder_is_running.wait()
+
+def resume_table(frame, event, argument):
+    if frame.f_code.co_qualname == "OldNames.find_spec":
+        finder_is_running.set()
+
+threading.settrace(pause_table)
+thread = threading.Thread(target=lambda: errors.Refused)
+thread.start()
+table_is_loading.wait()
+sys.settrace(resume_table)
+import ktui.adapters.zookeeper.wire
+thread.join()
+"""
+    run(program)

@@ -6,6 +6,7 @@ and only when a program uses one of them.
 
 from __future__ import annotations
 
+import _imp
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import ModuleType
 
@@ -28,13 +29,31 @@ class OldNames:
         spec = PathFinder.find_spec(name, path)
         # A directory that holds only `__pycache__` after a package was renamed has no origin.
         if spec is None or spec.origin is None:
-            from ktui.old_names import old_module
-
-            return old_module(name)
+            return _old_module_spec(name)
         # Packages are left out: `from package import module` would load the table before each module.
         if isinstance(spec.loader, SourceFileLoader) and spec.submodule_search_locations is None:
             spec.loader = _Loader(name, spec.origin)
         return spec
+
+
+def _old_module_spec(name: str) -> ModuleSpec | None:
+    """Look up a module in the table of old names, without holding the global import lock.
+
+    Python holds that lock while it runs a finder. Loading the table imports modules, so it would deadlock with any
+    thread that is importing one of them.
+    """
+    try:
+        _imp.release_lock()
+        was_locked = True
+    except RuntimeError:  # The finder was called directly.
+        was_locked = False
+    try:
+        from ktui.old_names import old_module
+
+        return old_module(name)
+    finally:
+        if was_locked:
+            _imp.acquire_lock()
 
 
 class _Loader(SourceFileLoader):
