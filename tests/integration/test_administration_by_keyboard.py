@@ -88,6 +88,8 @@ def test_a_topic_is_administered_by_keyboard(real: Real) -> None:
         answer(terminal, f"{name}-0", "yes", "Reassigned 3 partitions")
         real.wait_for_replicas(name, {index: {1, 2, 3} for index in range(3)})
 
+        # The Reassignments screen opens unless the reassignment was over at the first check.
+        go(terminal, f"topic {name}", "[partitions]")
         terminal.press("ctrl+d")
         terminal.wait_for("definition will be saved", PATIENCE_S)
         terminal.type("keye")

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.client.requests.config_values import ConfigSynonym, ConfigValue, effective_variant
 from ktui.adapters.common.errors import AdapterError
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
@@ -42,13 +42,14 @@ class ConfigDetails(Notice):
             failure = line(TextRun(f"Cannot read the details: {safe(str(error))}", Tone.BAD))
             self.set_details((*_summary_lines(self._value), (), failure))
             return
-        self.set_details(config_detail_lines(configs.get(self._value.name, self._value)))
+        value = configs.get(self._value.name, self._value)
+        self.set_details(config_detail_lines(value, effective_variant(value, configs)))
 
 
-def config_detail_lines(value: ConfigValue) -> tuple[Line, ...]:
-    """Format a config's value, its chain of sources and its documentation."""
+def config_detail_lines(value: ConfigValue, effective: ConfigValue) -> tuple[Line, ...]:
+    """Format a config's value, its documentation, and the sources of `effective`, the variant that the broker uses."""
     documentation = plain_documentation(value) or "The broker has no documentation for this config."
-    return (*_summary_lines(value), *_source_lines(value), (), line(documentation))
+    return (*_summary_lines(value), *_source_lines(effective), (), line(documentation))
 
 
 def _summary_lines(value: ConfigValue) -> Iterator[Line]:
@@ -62,11 +63,14 @@ def _summary_lines(value: ConfigValue) -> Iterator[Line]:
 
 def _source_lines(value: ConfigValue) -> Iterator[Line]:
     """Yield a line for each place that sets the config. The first is in effect, and overrides the others."""
-    if not value.synonyms:
+    synonyms = value.synonyms
+    if not synonyms and value.value is not None:
+        synonyms = (ConfigSynonym(value.name, value.value, value.source),)
+    if not synonyms:
         return
     yield ()
     yield line(TextRun("Sources", Tone.TITLE), TextRun("  in order of precedence", Tone.MUTED))
-    for index, synonym in enumerate(value.synonyms):
+    for index, synonym in enumerate(synonyms):
         tone = Tone.MUTED if index else Tone.NORMAL
         source = SOURCE_LABELS.get(synonym.source, synonym.source)
         shown = value_cell(replace(value, name=synonym.name, value=synonym.value), tone)

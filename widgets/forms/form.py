@@ -67,6 +67,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
     FormScreen.sectioned #fields { margin: 1 0; }
     FormScreen.sectioned.tall FieldRow { margin-top: 1; }
     FormScreen.sectioned.tall FieldRow:first-child { margin-top: 0; }
+    FormScreen.sectioned.tall SectionHeading, FormScreen.sectioned.tall AdvancedToggle { margin-top: 2; }
     FormScreen.sectioned.tall #buttons { margin-top: 1; }
     FormScreen.sectioned.dense #fields, FormScreen.dense SectionHeading, FormScreen.dense AdvancedToggle { margin: 0; }
     """

@@ -89,6 +89,24 @@ class ConfigValue:
     """The values that are set, in order of precedence. They are requested together with the documentation."""
 
 
+_UNIT_VARIANTS: Final = (
+    ("log.retention.ms", "log.retention.minutes", "log.retention.hours"),
+    ("log.roll.ms", "log.roll.hours"),
+    ("log.roll.jitter.ms", "log.roll.jitter.hours"),
+)
+"""The broker configs that set the same thing in different units, in order of precedence."""
+
+
+def effective_variant(value: ConfigValue, configs: Mapping[str, ConfigValue]) -> ConfigValue:
+    """Return the config that is in effect instead of `value`, or `value` itself if no other one is.
+
+    Synonyms do not show this: a broker lists none for a config that is not set, and never those that override it.
+    """
+    names = next((names for names in _UNIT_VARIANTS if value.name in names), ())
+    variants = (configs[name] for name in names if name in configs)
+    return next((variant for variant in variants if variant.value is not None), value)
+
+
 def decode_config_source(code: int) -> ConfigSource:
     """Return the config source for a code in a response, or UNKNOWN."""
     return _SOURCES.get(code, ConfigSource.UNKNOWN)

@@ -5,9 +5,15 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
+from ktui.adapters.client.requests.config_values import (
+    ConfigSource,
+    ConfigSynonym,
+    ConfigValue,
+    effective_variant,
+)
 from ktui.tui.dialogs.config_details import config_detail_lines
 from ktui.tui.text.setting_rows import value_text
+from ktui.tui.views.brokers.settings_rows import rows
 from ktui.widgets.text.cells import plain
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage
@@ -16,7 +22,7 @@ UNSET = ConfigValue("log.retention.ms", None, ConfigSource.DEFAULT, False, False
 
 
 def details(value: ConfigValue) -> list[str]:
-    return [" ".join(plain(line).split()) for line in config_detail_lines(value)]
+    return [" ".join(plain(line).split()) for line in config_detail_lines(value, value)]
 
 
 def test_unset_differs_from_unknown() -> None:
@@ -36,6 +42,22 @@ def test_the_source_in_effect_comes_first() -> None:
         "",
         "Keep a < b. Or not.",
     ]
+
+
+def test_the_list_and_the_details_say_which_retention_config_is_in_effect() -> None:
+    hours = ConfigValue("log.retention.hours", "168", ConfigSource.DEFAULT, False, True)
+
+    def sources(*values: ConfigValue) -> dict[object, str]:
+        return {row.key: plain(row.cells[2]) for row in rows(values, lambda name: True)}
+
+    assert sources(UNSET, hours) == {UNSET.name: "uses .hours", hours.name: "default"}
+    dynamic = replace(UNSET, value="5000", source=ConfigSource.BROKER)
+    assert sources(dynamic, hours) == {UNSET.name: "this broker", hours.name: "overridden by .ms"}
+    effective = effective_variant(hours, {UNSET.name: dynamic, hours.name: hours})
+    (in_effect,) = (
+        plain(line) for line in config_detail_lines(hours, effective) if "in effect" in plain(line)
+    )
+    assert "log.retention.ms = 5s" in in_effect
 
 
 def test_a_secret_stays_hidden_in_its_sources() -> None:

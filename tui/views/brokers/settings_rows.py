@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, effective_variant
 from ktui.adapters.cluster.model import ClusterSnapshot, LogDirUsage
 from ktui.tui.text.formats import UNKNOWN, percent, size_with_unit
 from ktui.tui.text.sanitise import safe
@@ -25,9 +25,11 @@ _SOURCE_ORDER: Final = (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT, Config
 
 def rows(values: Iterable[ConfigValue], matches: Callable[[str], bool]) -> list[Row]:
     """Return a row for each config whose name matches: dynamic configs first, then static configs, then defaults."""
-    shown = [value for value in values if matches(value.name)]
+    configs = {value.name: value for value in values}
+    shown = [value for value in configs.values() if matches(value.name)]
     return [
-        _config_row(value) for value in sorted(shown, key=lambda value: (_source_rank(value), value.name))
+        _config_row(value, effective_variant(value, configs))
+        for value in sorted(shown, key=lambda value: (_source_rank(value), value.name))
     ]
 
 
@@ -36,10 +38,14 @@ def _source_rank(value: ConfigValue) -> int:
     return _SOURCE_ORDER.index(value.source) if value.source in _SOURCE_ORDER else len(_SOURCE_ORDER)
 
 
-def _config_row(value: ConfigValue) -> Row:
+def _config_row(value: ConfigValue, effective: ConfigValue) -> Row:
+    """Build the row for a config. `effective` is the variant of it that the broker uses."""
     is_set = value.source in _SOURCE_ORDER
     tone = Tone.NORMAL if is_set else Tone.MUTED
     source = SOURCE_LABELS.get(str(value.source), str(value.source))
+    if effective.name != value.name:
+        tone, unit = Tone.MUTED, effective.name.rpartition(".")[2]
+        source = f"uses .{unit}" if value.value is None else f"overridden by .{unit}"
     cells = (
         TextRun(safe(value.name), tone),
         value_cell(value, tone),
