@@ -122,6 +122,7 @@ def fill_all(terminal: Terminal, **values: str) -> None:
 
 def type_name(terminal: Terminal, name: str) -> None:
     """Type into the deletion dialog, and confirm."""
+    terminal.press("ctrl+u")  # Unlike a form field, this input keeps the focus, so nothing selects its text.
     fill(terminal, "", name)
     terminal.press("enter")
 
