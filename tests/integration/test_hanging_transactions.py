@@ -443,8 +443,8 @@ def test_lost_brokers_give_completing_unknown_and_after_an_unclean_election_hang
     for topic in (lossy, offline, short):
         kafka.commit(topic, producers[topic])
     kafka.wait_for(lossy)
-    # A KRaft coordinator takes a partition without a leader for a deleted one, and skips its marker.
-    skips_marker = kafka.secured.mode is SandboxMode.KRAFT
+    # Kafka 4.4 takes a partition without a leader for a deleted one, and skips its marker.
+    skips_marker = kafka.version == "4.4"
     for topic in (short,) if skips_marker else (short, offline):
         kafka.wait_for(topic, "completing", reason="PrepareCommit")
         assert "already completing" in kafka.change(FenceProducer(topic))[1]

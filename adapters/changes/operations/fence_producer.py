@@ -314,6 +314,6 @@ def _plan_warnings(transaction: Transaction, offline: Sequence[TopicPartition]) 
     if offline:
         topic, index = offline[0]
         yield (
-            f"{topic}-{index} has no leader. A KRaft coordinator skips such partitions, which leaves the "
-            "transaction hanging there."
+            f"{topic}-{index} has no leader. Some Kafka versions, such as 4.4, skip its marker and "
+            "leave the transaction hanging there."
         )
