@@ -18,7 +18,9 @@ from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 _VOTE: Final = 52
 """The API key of Vote, which only controllers serve."""
 _CONTROL_PLANE_APIS: Final = (ApiKey.LEADER_AND_ISR, ApiKey.DESCRIBE_QUORUM)
-"""Every Apache Kafka broker offers one of these: the first in ZooKeeper mode, the second in KRaft mode."""
+"""Apache Kafka brokers offer one of these: the first in ZooKeeper mode, the second in KRaft mode."""
+_RELEASES_HIDING_QUORUM: Final = ("3.0", "3.1", "3.2")
+"""The releases in which a broker omits DescribeQuorum while it is also the active controller (KAFKA-13228)."""
 _CORE_APIS: Final = (
     ApiKey.PRODUCE,
     ApiKey.FETCH,
@@ -125,7 +127,7 @@ def infer_release(ranges: Mapping[int, VersionRange]) -> str | None:
 
 def _is_apache_broker(ranges: Mapping[int, VersionRange]) -> bool:
     """Return whether an Apache Kafka broker of some release, known or newer, could offer these API versions."""
-    if not any(key in ranges for key in _CONTROL_PLANE_APIS):
+    if not (any(key in ranges for key in _CONTROL_PLANE_APIS) or _may_hide_quorum(ranges)):
         return False
     reached = [_satisfies_marker(mark, ranges) for mark in _BROKER_MARKS if mark.api_key in ranges]
     reached.append(_is_newer_than_known(ranges))
@@ -133,6 +135,12 @@ def _is_apache_broker(ranges: Mapping[int, VersionRange]) -> bool:
         return ApiKey.LEADER_AND_ISR in ranges  # before 2.4
     # Highest versions only grow, so a release that reaches a marker also reaches all earlier ones.
     return reached == sorted(reached, reverse=True) and all(key in ranges for key in _CORE_APIS)
+
+
+def _may_hide_quorum(ranges: Mapping[int, VersionRange]) -> bool:
+    """Return whether this may be a combined node of `_RELEASES_HIDING_QUORUM`, which still has inter-broker APIs."""
+    release = _newest_matching_release(_BROKER_MARKS, ranges)
+    return release in _RELEASES_HIDING_QUORUM and ApiKey.WRITE_TXN_MARKERS in ranges
 
 
 def _newest_matching_release(

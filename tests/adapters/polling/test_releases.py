@@ -56,6 +56,13 @@ def test_a_newer_release_may_remove_old_apis_and_versions() -> None:
     assert infer_release(newer) == "newer than 4.4"
 
 
+@pytest.mark.parametrize("release", ["3.0", "3.1", "3.2"])
+def test_an_early_combined_node_omits_describe_quorum(release: str) -> None:
+    """This was observed on Kafka 3.2.3 (KAFKA-13228)."""
+    assert infer_release(without(ranges(release, "broker"), 55)) == release
+    assert infer_release(without(ranges(release, "broker"), 55, 27)) == KAFKA_COMPATIBLE
+
+
 def test_an_old_message_format_hides_the_transaction_apis() -> None:
     assert infer_release(without(ranges("3.9", "zookeeper"), 22, 24, 25, 26, 27, 28)) == "3.9"
 
