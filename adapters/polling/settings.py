@@ -120,12 +120,12 @@ class SettingsPoller(Poller):
             fresh = self._urgent.difference(self._known.keys() - fresh)
         self._enqueue(fresh)
 
-    def on_releases(self, releases: Iterable[str]) -> None:
+    def on_releases(self, releases: Collection[str]) -> None:
         """Queue the skipped topics if any broker's release is, or may be, strict about min.insync.replicas.
 
         Old brokers can reject writes even when every replica is in sync (see `cluster/min_isr.py`).
         """
-        if not self._is_strict and min_isr_strictness(releases) is not False:
+        if releases and not self._is_strict and min_isr_strictness(releases) is not False:
             self._is_strict = True
             self._enqueue(self._skipped.keys() - self._known.keys())
             self._skipped.clear()

@@ -136,6 +136,7 @@ async def test_a_command_asks_for_every_topic_where_brokers_are_strict(broker: B
     await question.poll()
     question.on_names([], ["gone"], ["short"])
     await question.poll()
+    question.on_releases([])  # No broker has responded yet, which must not start a read of every topic.
     question.on_releases(["4.4"])
     assert question.all_asked.is_set()
     question.on_releases(["4.4", "3.6"])
