@@ -153,9 +153,10 @@ def nullable_array(entry: WireType, *, least_bytes: int) -> WireType:
     present = array(entry, least_bytes=least_bytes)
 
     def read(wire: WireReader, version: int) -> Any:
-        is_null = wire.data[wire.position] == 0
-        values = present.read(wire, version)
-        return None if is_null else values
+        if wire.data[wire.position] == 0:
+            wire.position += 1
+            return None
+        return present.read(wire, version)
 
     return WireType(read, present.write)
 

@@ -67,12 +67,13 @@ def skip_tagged_fields(data: bytes, position: int) -> int:
 class WireReader:
     """A sequential reader of Kafka's primitive types. `position` is where the next field starts."""
 
-    __slots__ = ("data", "is_flexible", "position")
+    __slots__ = ("_has_invalid_null", "data", "is_flexible", "position")
 
     def __init__(self, data: bytes, *, is_flexible: bool, position: int = 0) -> None:
         self.data = data
         self.is_flexible = is_flexible
         self.position = position
+        self._has_invalid_null = False
 
     def _read_int(self, form: struct.Struct) -> int:
         """Read one fixed-size integer and advance past it."""
@@ -125,16 +126,19 @@ class WireReader:
         self.position = end
         return part
 
-    def array_length(self, *, item_bytes: int) -> int:
+    def array_length(self, *, item_bytes: int, is_nullable: bool = False) -> int:
         """Read an array's length, counting null as 0.
 
         Raises ValueError if that many entries of at least `item_bytes` each cannot fit in the remaining data.
         """
         if self.is_flexible:
             length, self.position = uvarint(self.data, self.position)
-            length = max(0, length - 1)
+            length -= 1
         else:
-            length = max(0, self.int32())
+            length = self.int32()
+        if length < 0:
+            self._has_invalid_null |= not is_nullable
+            length = 0
         if length * item_bytes > len(self.data) - self.position:
             raise ValueError("an array is truncated")
         return length
@@ -150,10 +154,15 @@ class WireReader:
             raise ValueError(f"{len(self.data) - self.position} bytes are left over")
 
     def end_response(self) -> None:
-        """Finish reading a response. Trailing bytes are ignored, as other Kafka clients ignore them."""
+        """Finish reading a response. Trailing bytes are ignored, as other Kafka clients ignore them.
+
+        After a null in place of a required array they raise ValueError, because they are probably the entries.
+        """
         if self.position > len(self.data):
             raise ValueError("the response is truncated")
-        if self.position < len(self.data):
+        if self._has_invalid_null:
+            self.end()
+        elif self.position < len(self.data):
             log_trailing_bytes(len(self.data) - self.position)
 
 

@@ -46,20 +46,24 @@ class _Field(NamedTuple):
 
 
 def check_lengths(cls: Any, data: bytes) -> None:
-    """Raise ValueError or IndexError unless the data starts with a complete entity of this kio class."""
-    end = _entity_skipper(cls)(data, 0)
+    """Raise ValueError or IndexError unless the data starts with a complete entity of this kio class.
+
+    Trailing bytes are treated as in `WireReader.end_response`.
+    """
+    end = _entity_skipper(cls, is_strict=False)(data, 0)
     if end < len(data):
+        _entity_skipper(cls, is_strict=True)(data, 0)
         log_trailing_bytes(len(data) - end)
 
 
 @lru_cache(maxsize=512)
-def _entity_skipper(cls: Any) -> Skipper:
-    """Return a function that skips one entity of this kio class."""
+def _entity_skipper(cls: Any, *, is_strict: bool) -> Skipper:
+    """Return a function that skips one entity of this kio class. `is_strict` rejects null for a required array."""
     steps: list[Skipper] = []
     tagged: dict[int, Skipper] = {}
     fixed = 0
     for field in fields(cls):
-        layout = _field_layout(cls, field)
+        layout = _field_layout(cls, field, is_strict=is_strict)
         if "tag" in field.metadata:
             tagged[field.metadata["tag"]] = layout.skip
         elif layout.fixed is not None:
@@ -82,24 +86,24 @@ def _entity_skipper(cls: Any) -> Skipper:
     return skip
 
 
-def _field_layout(cls: Any, field: Any) -> _Field:
+def _field_layout(cls: Any, field: Any, *, is_strict: bool) -> _Field:
     """Return how to skip one field of a kio class."""
     kafka_type = field.metadata.get("kafka_type")
     is_nullable = type(None) in get_args(field.type)
     item = _array_item_type(field.type)
     if item is not None:
         inner = (
-            _Field(_entity_skipper(item), None)
+            _Field(_entity_skipper(item, is_strict=is_strict), None)
             if _is_entity(item)
             else _primitive_layout(kafka_type, cls.__flexible__)
         )
-        return _Field(_array_skipper(inner, is_flexible=cls.__flexible__), None)
+        allows_null = is_nullable or not is_strict
+        return _Field(_array_skipper(inner, is_flexible=cls.__flexible__, allows_null=allows_null), None)
     entity = next((kind for kind in (field.type, *get_args(field.type)) if _is_entity(kind)), None)
     if entity is None:
         return _primitive_layout(kafka_type, cls.__flexible__)
-    return _Field(
-        _nullable_skipper(_entity_skipper(entity)) if is_nullable else _entity_skipper(entity), None
-    )
+    skip = _entity_skipper(entity, is_strict=is_strict)
+    return _Field(_nullable_skipper(skip) if is_nullable else skip, None)
 
 
 def _array_item_type(annotation: Any) -> Any:
@@ -153,7 +157,7 @@ def _read_signed(data: bytes, position: int, width: int) -> int:
     return int.from_bytes(data[position : position + width], "big", signed=True)
 
 
-def _array_skipper(item: _Field, *, is_flexible: bool) -> Skipper:
+def _array_skipper(item: _Field, *, is_flexible: bool, allows_null: bool) -> Skipper:
     """Return a function that skips an array of these items, and rejects an impossible count."""
 
     def skip(data: bytes, position: int) -> int:
@@ -164,6 +168,8 @@ def _array_skipper(item: _Field, *, is_flexible: bool) -> Skipper:
             count, position = _read_signed(data, position, 4), position + 4
         if count > len(data) - position:
             raise ValueError("an array is truncated")
+        if count < 0 and not allows_null:
+            raise ValueError("a required array is null, and bytes are left over")
         if item.fixed is not None:
             return position + max(0, count) * item.fixed
         for _ in range(count):

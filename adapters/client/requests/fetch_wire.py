@@ -172,7 +172,7 @@ def _read_partition(reader: WireReader, version: int) -> FetchedPartition:
     high_watermark, last_stable = reader.int64(), reader.int64()
     log_start = reader.int64() if version >= _FIRST_WITH_LOG_START else NOTHING
     aborted = []
-    for _ in range(reader.array_length(item_bytes=16)):
+    for _ in range(reader.array_length(item_bytes=16, is_nullable=True)):
         aborted.append((reader.int64(), reader.int64()))
         reader.tags()
     preferred = reader.int32() if version >= _FIRST_WITH_RACK else NOTHING

@@ -97,6 +97,21 @@ def test_true_answers_pass_and_cut_off_ones_do_not(
     assert codec.decode(data + b"\0") == codec.decode(data)
 
 
+@pytest.mark.parametrize("api", [ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.DESCRIBE_ACLS])
+def test_a_null_array_followed_by_data_is_not_an_empty_result(api: ApiKey) -> None:
+    """The first API has a hand-written decoder, and kio reads the second."""
+    codec = get_codec(api, 2 if api is ApiKey.DESCRIBE_ACLS else 0)
+    with_null_array = bytes(9)
+    codec.decode(with_null_array)
+    with pytest.raises(ProtocolError, match="left over"):
+        codec.decode(with_null_array + b"\x07orders")
+
+
+def test_a_nullable_array_may_be_followed_by_trailing_bytes() -> None:
+    codec, with_null_entries = get_codec(ApiKey.DESCRIBE_CLIENT_QUOTAS, 1), bytes(9)
+    assert codec.decode(with_null_entries + b"\0").entries is None
+
+
 @pytest.mark.parametrize(("api_key", "version", "values"), SAMPLES)
 def test_broken_answers_are_refused_or_read(api_key: int, version: int, values: dict[str, object]) -> None:
     codec, data = get_codec(ApiKey(api_key), version), response(api_key, version, values)

@@ -224,6 +224,12 @@ async def test_offsets_of_many_groups_in_one_request() -> None:
     assert [(group.group_id, group.topics) for group in sent.read().groups] == [("a", None), ("b", None)]
 
 
+def test_groups_in_the_layout_of_another_version_are_not_read_as_no_groups() -> None:
+    data = response(LIST, 2, {"groups": [{"group_id": "billing", "protocol_type": "consumer"}]})
+    with pytest.raises(ProtocolError, match="left over"):
+        run_steps_sync(decode_groups(data, 3, 1))
+
+
 @pytest.mark.parametrize("version", range(2, 10))
 def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> None:
     rng = random.Random(version)
@@ -244,12 +250,12 @@ def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> N
             oracle, _ = entity_reader(load_response_schema(OFFSETS, version))(bytes(broken), 0)
         except (ProtocolError, SerialError, ValueError):
             continue
-        for group in getattr(oracle, "groups", (oracle,)) or ():  # ktui reads a null array as empty.
+        for group in getattr(oracle, "groups", (oracle,)):
             one = told[getattr(group, "group_id", "a")]
             known = {
                 (topic.name, part.partition_index): Committed(part.committed_offset)
-                for topic in group.topics or ()
-                for part in topic.partitions or ()
+                for topic in group.topics
+                for part in topic.partitions
                 if not part.error_code and part.committed_offset >= 0
             }
             assert isinstance(one, RequestError) if group.error_code else one == known
