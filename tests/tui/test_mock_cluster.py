@@ -70,7 +70,8 @@ def test_no_broker_is_called_safe_to_stop(shell: Shell) -> None:
     ],
 )
 def test_an_unsupported_command_names_the_missing_request(shell: Shell, command: str, api: str) -> None:
-    assert shell.run(command, code=1).stderr.count(f"the server does not support {api}") == 1
+    code = 2 if command.startswith(("group list", "group describe")) else 1
+    assert shell.run(command, code=code).stderr.count(f"the server does not support {api}") == 1
 
 
 async def test_every_screen_works_or_says_what_is_unsupported(shell: Shell) -> None:

@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.client.client import LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui.adapters.common.errors import NoResponseError, NotSupportedError
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.live.oneshot import open_cluster, require_topics
@@ -75,8 +75,8 @@ async def _fetch_groups_with_lag(
 
 
 def require_response(faults: Sequence[ReadFailure], groups: Sequence[object]) -> None:
-    """Raise an error if there are read failures and no groups, which must not be printed as an empty list."""
+    """Raise NoResponseError if there are read failures and no groups, which must not be printed as an empty list."""
     if not groups and faults:
         if all(fault.is_unsupported for fault in faults):
-            raise NotSupportedError(faults[0].reason)
+            raise NoResponseError(faults[0].reason)  # Not NotSupportedError: scripts rely on exit code 2.
         raise NoResponseError("; ".join(f"{fault.where}: {fault.reason}" for fault in faults))
