@@ -17,7 +17,7 @@ from ktui.tui.cli.root import command_line
 from tests.support.clusters.compatible import mock_cluster
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.network.strangers import black_hole, closed_port
-from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S, patient
 from tests.support.programs.terminal import ktui
 from tests.tui.clusters.test_known import TYPED_PASSWORD, profile
 
@@ -33,22 +33,29 @@ def status(folder: Path, config: str, *words: str, **env: str) -> subprocess.Com
     )
 
 
-def many_profiles(folder: Path, count: int, limits: tuple[int, int]) -> tuple[int, list[dict]]:
-    """Check `count` profiles of one healthy cluster under a soft and hard limit on open files."""
-    with mock_cluster() as address:
-        (folder / "ktui").mkdir()
-        profiles = (profile(f"c{number}", address) for number in range(count))
-        (folder / "ktui" / "config.toml").write_text("".join(profiles))
-        limited = ["sh", "-c", 'ulimit -Sn {} && ulimit -Hn {} && exec "$@"'.format(*limits), "sh"]
-        done = subprocess.run(
-            [*limited, *ktui("status", "--all-profiles", "--json", "--timeout", "30")],
-            env={**os.environ, "XDG_CONFIG_HOME": str(folder)},
-            capture_output=True,
-            text=True,
-            timeout=PROCESS_PATIENCE_S,
-            check=False,
-        )
+def limited_status(
+    folder: Path, config: str, limits: tuple[int, int], timeout_s: float = 30
+) -> tuple[int, list[dict]]:
+    """Check all profiles under a soft and hard limit on open files, and return the exit code and the clusters."""
+    (folder / "ktui").mkdir()
+    (folder / "ktui" / "config.toml").write_text(config)
+    limited = ["sh", "-c", 'ulimit -Sn {} && ulimit -Hn {} && exec "$@"'.format(*limits), "sh"]
+    done = subprocess.run(
+        [*limited, *ktui("status", "--all-profiles", "--json", "--timeout", str(timeout_s))],
+        env={**os.environ, "XDG_CONFIG_HOME": str(folder)},
+        capture_output=True,
+        text=True,
+        timeout=PROCESS_PATIENCE_S,
+        check=False,
+    )
     return done.returncode, json.loads(done.stdout)["clusters"]
+
+
+def many_profiles(folder: Path, count: int, limits: tuple[int, int]) -> tuple[int, list[dict]]:
+    """Run `limited_status` for `count` profiles of one healthy cluster."""
+    with mock_cluster() as address:
+        config = "".join(profile(f"c{number}", address) for number in range(count))
+        return limited_status(folder, config, limits)
 
 
 def test_many_profiles_take_turns_within_the_limit_on_open_files(tmp_path: Path) -> None:
@@ -57,6 +64,14 @@ def test_many_profiles_take_turns_within_the_limit_on_open_files(tmp_path: Path)
     assert {(one["error"], *one["not_known"]) for one in clusters} == {
         (None, "min.insync.replicas", "controller")
     }
+
+
+def test_waiting_for_a_turn_does_not_use_up_the_timeout(tmp_path: Path) -> None:
+    """With 48 files, the clusters are checked one at a time."""
+    with black_hole() as silent, Foreign(NOTHING_OPTIONAL) as server:
+        config = profile("first", silent.address) + profile("second", str(server.address))
+        _, clusters = limited_status(tmp_path, config, (48, 48), timeout_s=patient(2))
+    assert {one["profile"]: one["error"] is None for one in clusters} == {"first": False, "second": True}
 
 
 def test_running_out_of_files_is_not_blamed_on_the_brokers(tmp_path: Path) -> None:
