@@ -107,7 +107,7 @@ def elect_on_the_command_line(real: Real, read: str, unread: str) -> None:
     wait_until(lambda: command_forecast(read)["records_lost"] == 15, SERVER_PATIENCE_S, "commits are read")
     assert command_forecast(read)["groups_past_end"] == [{"group": "ahead", "offset": 25}]
     printed = real.done("partition", "elect", "--unclean", f"{read}:0", "--execute", "--confirm", read)
-    assert f"Broker 3 now leads {read}-0. The loss is at least 15 records." in printed
+    assert f"leads {read}-0. If the committed offsets are valid, the loss is at least 15 offsets." in printed
     assert [line for line in real.audit() if line["phase"] == "intent"][-1]["operation"] == "elect-unclean"
 
 
@@ -134,9 +134,9 @@ def test_the_forecast_matches_the_real_loss(healed: Sandbox, tmp_path: Path) -> 
         plan = plan_in_console(console, seen, lambda forecast: end_offsets(forecast) == {3: 10})
         forecast = forecast_of(plan)
         assert (forecast["leader"], forecast["records_lost"], forecast["lossless_brokers"]) == (3, 30, [2])
-        assert "Bringing back broker 2 restores partition 0 without loss." in plan.warnings[0]
+        assert "Bringing back broker 2 with its data restores partition 0 without loss." in plan.warnings[0]
         outcome = apply_in_console(console, plan)
-        assert outcome.sentence == f"Broker 3 now leads {seen}-0. The loss is at least 30 records."
+        assert outcome.sentence == f"Broker 3 now leads {seen}-0. The loss is at least 30 offsets."
 
         elect_on_the_command_line(real, read, unread)
         assert {real.client.topic(topic)[0].leader for topic in (seen, read)} == {3}
@@ -171,7 +171,7 @@ def test_kafka_elects_the_first_live_replica_and_not_the_longest_log(healed: San
 
         with pytest.raises(GuardError, match="different live replicas"):
             apply_in_console(console, first)
-        assert any("broker 1 has 10 more records than broker 2" in warning for warning in plan.warnings)
+        assert any("broker 1 has 10 more offsets than broker 2" in warning for warning in plan.warnings)
         assert (forecast_of(plan)["leader"], forecast_of(plan)["records_lost"]) == (2, 20)
         assert apply_in_console(console, plan).is_done
         wait_until(lambda: real.client.topic(topic)[0].leader == 2, SERVER_PATIENCE_S, "broker 2 leads")

@@ -59,6 +59,7 @@ class ElectionForecast:
     """The result of electing `leader` for an offline partition.
 
     Losses are differences between offsets. They are lower bounds, because ktui may not know of the last writes.
+    A bound that comes from a committed offset holds only if that offset is valid, which Kafka does not check.
     """
 
     partition: OfflinePartition
@@ -75,8 +76,14 @@ class ElectionForecast:
 
     @property
     def is_clean(self) -> bool:
-        """Return whether the leader holds every committed record."""
-        return self.leader is not None and self.leader.broker in self.partition.in_sync
+        """Return whether the leader was in sync, and its log is not known to be too short.
+
+        An in-sync broker can come back with a shorter log, for example after a power failure or with a new disk.
+        """
+        if self.leader is None or self.leader.end_offset is None:
+            return False
+        is_long_enough = self.leader.end_offset >= (self.last_known_end or 0)
+        return is_long_enough and self.leader.broker in self.partition.in_sync
 
     @property
     def basis(self) -> LossBasis | None:
@@ -98,16 +105,14 @@ class ElectionForecast:
 
     @property
     def records_lost(self) -> int | None:
-        """Return the minimum number of lost records, or None if the loss is unknown.
+        """Return the minimum number of lost offsets, or None if the loss is unknown.
 
-        A group that has not read past the new end says nothing about the records after it.
+        Only an in-sync leader proves that nothing is lost. The console and the groups may have missed the last writes.
         """
         if self.is_clean:
             return 0
         known, end = self.last_known_end, self.new_end
-        if known is None or end is None or known < end:
-            return None
-        return None if known == end and self.basis is LossBasis.COMMITTED else known - end
+        return None if known is None or end is None or known <= end else known - end
 
     @property
     def groups_past_end(self) -> Mapping[str, int]:

@@ -33,20 +33,20 @@ def _format_candidate(candidate: Candidate) -> str:
 
 
 def describe_loss(forecast: ElectionForecast) -> str:
-    """Return the loss of one partition with its evidence, such as `at least 30 records (ktui saw end offset 40)`."""
+    """Return the loss of one partition with its evidence, such as `at least 30 offsets (ktui last saw …)`."""
     lost, known = forecast.records_lost, forecast.last_known_end
     if forecast.is_clean:
         return "no committed records (the new leader was in sync)"
     if forecast.new_end is None:
         return "unknown (the new leader's end offset cannot be read)"
+    if lost is None and known == forecast.new_end and forecast.basis is LossBasis.OBSERVED:
+        return f"unknown (none, unless records were written after ktui saw end offset {known:,})"
     if lost is None:
         return f"unknown (any records from offset {forecast.new_end:,} on)"
     if forecast.basis is LossBasis.COMMITTED:
         group = next(iter(forecast.groups_past_end))
-        return f"at least {format_count(lost, 'record')} (group {group} committed offset {known:,})"
-    if not lost:
-        return f"none known (ktui last saw end offset {known:,})"
-    return f"at least {format_count(lost, 'record')} (ktui last saw end offset {known:,})"
+        return f"at least {format_count(lost, 'offset')}, if the commit of group {group} ({known:,}) is valid"
+    return f"at least {format_count(lost, 'offset')} (ktui last saw end offset {known:,})"
 
 
 def plan_warnings(
@@ -55,14 +55,13 @@ def plan_warnings(
     """Yield the warnings of a plan, starting with the alternative that loses nothing."""
     electable = [forecast for forecast in forecasts if forecast.leader is not None]
     yield f"This is a last resort. {recovery_advice([forecast.partition for forecast in forecasts])}"
-    if not all(forecast.is_clean for forecast in electable):
-        yield f"Records that a new leader lacks are lost permanently. {total_loss(electable)}"
+    yield f"Records that a new leader lacks are lost permanently. {total_loss(electable)}"
     if is_internal_name(topic):
         yield f"{topic} holds Kafka's own state. Committed offsets or transactions may revert to an earlier state."
     yield from _limited([text for forecast in electable for text in _candidate_warnings(topic, forecast)])
     yield from group_warnings(topic, electable)
     if any(forecast.records_lost for forecast in electable):
-        yield "The loss is counted in offsets, which include transaction markers and compacted or expired records."
+        yield "Each offset is one record, a transaction marker, or a record that was already compacted or expired."
     if not knows_all_groups:
         yield "Some consumer groups could not be checked, so more groups may have offsets past the new end."
 
@@ -78,7 +77,7 @@ def recovery_advice(partitions: Sequence[OfflinePartition]) -> str:
     for (brokers, is_lossless), indexes in by_advice.items():
         which, choice = format_partitions(indexes), " or ".join(map(str, brokers))
         if is_lossless:
-            sentences.append(f"Bringing back broker {choice} restores {which} without loss.")
+            sentences.append(f"Bringing back broker {choice} with its data restores {which} without loss.")
         elif brokers:
             sentences.append(f"Broker {choice} led {which} last, and should have the most records.")
         else:
@@ -93,24 +92,27 @@ def total_loss(forecasts: Sequence[ElectionForecast]) -> str:
     lost = sum(forecast.records_lost or 0 for forecast in forecasts)
     unknown = [forecast.partition.index for forecast in forecasts if forecast.records_lost is None]
     if not lost:
-        return "The loss is unknown." if unknown else "Every record that ktui saw is kept."
+        return "The loss is unknown."
     rest = f", plus an unknown number in {format_partitions(unknown)}" if unknown else ""
-    return f"The loss is at least {format_count(lost, 'record')}{rest}."
+    uses_commits = any(one.records_lost and one.basis is LossBasis.COMMITTED for one in forecasts)
+    subject = "If the committed offsets are valid, the loss" if uses_commits else "The loss"
+    return f"{subject} is at least {format_count(lost, 'offset')}{rest}."
 
 
 def _candidate_warnings(topic: str, forecast: ElectionForecast) -> Iterator[str]:
-    """Warn if Kafka will pass over a longer log, or if a replica's end offset is unknown."""
+    """Warn if Kafka will skip a longer log, or if a replica's end offset is unknown."""
     partition, leader, longest = forecast.partition, forecast.leader, forecast.partition.longest
     name = f"{topic}-{partition.index}"
-    if leader and longest and not forecast.is_clean and leader.end_offset is not None:
+    if leader and longest and leader.end_offset is not None:
         ahead = (longest.end_offset or 0) - leader.end_offset
         if ahead > 0:
             brokers = [candidate.broker for candidate in partition.candidates]
             earlier = dict.fromkeys((leader.broker, *brokers[: brokers.index(longest.broker)]))
             yield (
-                f"{name}: broker {longest.broker} has {format_count(ahead, 'more record')} than broker "
+                f"{name}: broker {longest.broker} has {format_count(ahead, 'more offset')} than broker "
                 f"{leader.broker}, but Kafka goes by assignment order, not by log length. To elect broker "
-                f"{longest.broker}, first stop broker {' and '.join(map(str, earlier))}."
+                f"{longest.broker}, first stop broker{'s' if len(earlier) > 1 else ''} "
+                f"{' and '.join(map(str, earlier))}, if `ktui broker safe-to-stop` allows it."
             )
     for candidate in partition.candidates:
         if candidate.end_offset is None:

@@ -17,7 +17,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.elections import plan_text
-from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast
+from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
 from ktui.adapters.changes.elections.survey import read_candidates, read_commits, survey_offline_partitions
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName
@@ -101,6 +101,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
     async def plan(self, context: PlanContext, change: ElectUnclean) -> PlanDraft:
         topic = await require_topic(context.admin, change.topic)
         offline = await survey_offline_partitions(context.admin, topic, _offline_indexes(topic, change))
+        _require_predictable(topic.name, offline)
         electable = tuple(partition.index for partition in offline if partition.candidates)
         if not electable:
             advice = plan_text.recovery_advice(offline)
@@ -209,6 +210,21 @@ def _offline_indexes(topic: TopicDescription, change: ElectUnclean) -> list[int]
             f"An election can include at most {MAX_ELECTION_PARTITIONS:,} partitions, not {len(offline):,}."
         )
     return offline
+
+
+def _require_predictable(topic: str, offline: Sequence[OfflinePartition]) -> None:
+    """Raise RequestError if an in-sync replica appears to be live, although its partition has no leader.
+
+    Metadata still lists a broker that is shutting down, but the controller would skip it and elect a stale replica.
+    """
+    for partition in offline:
+        if (winner := partition.winner) is not None and winner.broker in partition.in_sync:
+            text = (
+                f"Cannot predict the election for {topic}-{partition.index}: broker {winner.broker} is in sync and "
+                "listed as running, but Kafka has not elected it. The broker may be starting or shutting down. "
+                "Try again once it leads the partition or has stopped. Nothing was changed."
+            )
+            raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
 
 
 async def _read_leaders(admin: AdminClient, change: ElectUnclean, indexes: Collection[int]) -> dict[int, int]:

@@ -41,10 +41,11 @@ def test_the_winner_follows_the_controllers_order(
     [
         (10, 40, {}, 30),
         (10, 40, {"bogus": 9_000}, 30),
-        (10, 10, {"bogus": 9_000}, 0),
+        (10, 10, {"ahead": 25}, None),
+        (10, 10, {}, None),
         (10, None, {"ahead": 25, "behind": 5}, 15),
         (10, 4, {"ahead": 25}, 15),
-        (0, 0, {"new": 0}, 0),
+        (0, 0, {"new": 0}, None),
         (10, None, {"caught-up": 10}, None),
         (10, 4, {}, None),
         (10, None, {}, None),
@@ -59,11 +60,40 @@ def test_the_loss_is_a_lower_bound_or_unknown(
     assert plan_text.describe_loss(forecast).startswith("unknown") == (lost is None)
 
 
+@pytest.mark.parametrize(
+    ("end", "observed", "commits", "lost"),
+    [(40, 40, {}, 0), (40, None, {}, 0), (0, 40, {}, 40), (0, None, {"ahead": 25}, 25), (None, 40, {}, None)],
+)
+def test_an_in_sync_leader_loses_nothing_only_if_its_log_is_long_enough(
+    end: int | None, observed: int | None, commits: dict[str, int], lost: int | None
+) -> None:
+    forecast = ElectionForecast(THREE, Candidate(DOWN, end), observed, commits)
+    assert forecast.records_lost == lost
+    assert (plan_text.total_loss([forecast]) == "No committed records are lost.") == (lost == 0)
+
+
+def test_a_loss_that_depends_on_a_commit_says_so() -> None:
+    forecast = ElectionForecast(THREE, THREE.winner, None, {"ahead": 25})
+    assert (
+        plan_text.describe_loss(forecast) == "at least 15 offsets, if the commit of group ahead (25) is valid"
+    )
+    assert plan_text.total_loss([forecast]).startswith("If the committed offsets are valid, the loss is")
+
+
+async def test_no_plan_is_made_while_the_in_sync_broker_is_shutting_down(
+    admin: FakeAdmin, operator_of: Executors
+) -> None:
+    with_offline_orders(admin)
+    admin.brokers[DOWN] = "nine:9092"
+    with pytest.raises(RequestError, match=f"broker {DOWN} is in sync and listed as running"):
+        await operator_of().plan(SEEN)
+
+
 def test_the_plan_names_the_longer_log_and_the_groups_past_the_end() -> None:
     forecast = ElectionForecast(THREE, THREE.winner, None, {"ahead": 25, "caught-up": 10})
     text = " ".join(plan_text.plan_warnings("orders", [forecast], knows_all_groups=True))
-    assert "broker 2 has 20 more records than broker 3" in text
-    assert "first stop broker 3 and 1." in text
+    assert "broker 2 has 20 more offsets than broker 3" in text
+    assert "first stop brokers 3 and 1, if `ktui broker safe-to-stop` allows it." in text
     assert "past the new end (10): ahead at 25." in text
 
 
@@ -71,10 +101,10 @@ async def test_the_outcome_reports_the_loss(admin: FakeAdmin, operator_of: Execu
     with_offline_orders(admin)
     plan = await operator_of().plan(SEEN)
     assert plan.facts[0] == "orders-0   leader none → 2"
-    assert f"Bringing back broker {DOWN} restores partition 0 without loss." in plan.warnings[0]
+    assert f"Bringing back broker {DOWN} with its data restores partition 0 without loss." in plan.warnings[0]
     assert "Some consumer groups could not be checked" in plan.warnings[-1]
     outcome = await operator_of().apply(plan, typed="orders")
-    assert outcome.sentence == "Broker 2 now leads orders-0. The loss is at least 30 records."
+    assert outcome.sentence == "Broker 2 now leads orders-0. The loss is at least 30 offsets."
     assert {int(read.replica_id) for api, read in admin.link.sent if api is ApiKey.LIST_OFFSETS} == {-2}
     assert [read.election_type for _, read in admin.link.changes] == [1]
 
@@ -138,14 +168,21 @@ async def test_nothing_is_sent_once_the_plan_is_outdated(
     assert phases(paths)[-1][0] == "refused"
 
 
+@pytest.mark.parametrize(
+    ("end", "loss"), [(40, "No committed records are lost."), (0, "The loss is at least 40 offsets.")]
+)
 async def test_a_broker_that_returns_during_the_election_is_reported(
-    admin: FakeAdmin, operator_of: Executors
+    admin: FakeAdmin, operator_of: Executors, end: int, loss: str
 ) -> None:
-    with_offline_orders(admin)
+    little = with_offline_orders(admin)
     plan = await operator_of().plan(SEEN)
-    admin.on_change = lambda: admin.brokers.update({DOWN: "nine:9092"})
+
+    def come_back() -> None:
+        admin.brokers[DOWN], little.end = "nine:9092", end
+
+    admin.on_change = come_back
     outcome = await operator_of().apply(plan, typed="orders")
-    assert outcome.sentence == f"Broker {DOWN} now leads orders-0. No committed records are lost."
+    assert outcome.sentence == f"Broker {DOWN} now leads orders-0. {loss}"
     assert "not 2 as planned" in outcome.notes[0]
 
 

@@ -1,0 +1,87 @@
+"""The safeguards of `ktui partition elect --unclean`, from the arguments to the request."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import sys
+from collections.abc import AsyncIterator, Callable, Coroutine
+from contextlib import asynccontextmanager
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.cli.exits import exit_code_for
+from ktui.tui.cli.partitions import unclean
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_incidents import with_offline_orders
+from tests.tui.cli.changes.test_dry_run import executor_for, run
+
+ELECT = "partition elect --unclean orders"
+
+
+@pytest.fixture
+def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
+    """Run the command in this process, against a cluster in which orders-0 is offline."""
+    admin = FakeAdmin()
+    with_offline_orders(admin)
+
+    @asynccontextmanager
+    async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
+        yield SimpleNamespace(
+            operator=executor_for(admin, target, tmp_path), wait_until_reachable=AsyncMock()
+        )
+
+    def run_command(work: Callable[[], Coroutine[Any, Any, int]]) -> None:
+        try:
+            sys.exit(asyncio.run(work()))
+        except AdapterError as error:
+            print(error, file=sys.stderr)
+            sys.exit(exit_code_for(error))
+
+    monkeypatch.setattr(unclean, "open_cluster", open_cluster)
+    monkeypatch.setattr(unclean, "run_command", run_command)
+    return admin
+
+
+@pytest.mark.parametrize(
+    ("options", "code"),
+    [
+        ("", 0),
+        ("--dry-run", 0),
+        ("--execute", 3),
+        ("--execute --confirm orders-0", 3),
+        ("--execute --confirm orders --read-only", 3),
+    ],
+)
+def test_nothing_is_sent_without_execute_and_the_topic_name(
+    admin: FakeAdmin, options: str, code: int
+) -> None:
+    assert run(f"{ELECT} {options}") == code
+    assert admin.link.changes == []
+
+
+def test_a_missing_permission_is_named_before_anything_is_sent(
+    admin: FakeAdmin, capsys: pytest.CaptureFixture[str]
+) -> None:
+    admin.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset()
+    assert run(f"{ELECT} --execute --confirm orders") == 1
+    assert "Requires Alter on Cluster" in capsys.readouterr().err
+    assert admin.link.changes == []
+
+
+def test_an_unknown_loss_is_null_in_the_output_and_the_audit_log(
+    admin: FakeAdmin, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert run(f"{ELECT} --execute --confirm orders --json") == 0
+    printed = json.loads(capsys.readouterr().out)
+    assert printed["partitions"][0]["records_lost"] is None
+    intent, result = (tmp_path / "audit.jsonl").read_text().splitlines()
+    assert json.loads(intent)["parameters"] == printed
+    assert "Broker 2 now leads orders-0. The loss is unknown." in result
