@@ -14,7 +14,13 @@ _MAX_NAMED: Final = 10
 
 
 def plan_facts(topic: str, forecasts: Sequence[ElectionForecast]) -> Iterator[str]:
-    """Yield three lines per partition: its new leader, the end offsets of its live replicas, and its loss."""
+    """Yield three lines per partition: its new leader, the end offsets of its live replicas, and its loss.
+
+    With several partitions the total comes first, because the warnings may have scrolled out of view.
+    """
+    if len(forecasts) > 1:
+        electable = [forecast for forecast in forecasts if forecast.leader is not None]
+        yield f"{format_count(len(forecasts), 'offline partition')}. {total_loss(electable)}"
     for forecast in forecasts[:_MAX_PLAN_PARTITIONS]:
         name = f"{topic}-{forecast.partition.index}"
         if forecast.leader is None:

@@ -22,6 +22,7 @@ from ktui.adapters.cluster.problems.replica_deficits import (
     DeficitCounts,
     ReplicaDeficit,
     count_deficits,
+    count_offline,
     only_topic_with,
 )
 from ktui.adapters.cluster.topics import TopicMap
@@ -113,14 +114,12 @@ def check_cluster_mismatch(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each missing or fenced broker, with its effect on partitions and a safe start order."""
     down = [broker for broker in snapshot.brokers if broker.state in DOWN_BROKER_KINDS]
-    deficits = (
-        _deficits_by_broker(count_deficits(snapshot.topics), frozenset(broker.id for broker in down))
-        if down
-        else {}
-    )
-    order = {
-        broker.id: _brokers_to_start_first(broker.id, deficits[broker.id], deficits.keys()) for broker in down
-    }
+    if not down:
+        return
+    down_ids = frozenset(broker.id for broker in down)
+    deficits = _deficits_by_broker(count_deficits(snapshot.topics), down_ids)
+    offline = _deficits_by_broker(count_offline(snapshot.topics, snapshot.leader_candidates), down_ids)
+    order = {broker: _brokers_to_start_first(broker, offline[broker], down_ids) for broker in down_ids}
     for broker in down:
         affected = deficits[broker.id]
         effect = replace(
@@ -156,20 +155,14 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def _brokers_to_start_first(
-    broker: int, affected: DeficitCounts, down: Collection[int]
+    broker: int, offline: DeficitCounts, down: Collection[int]
 ) -> tuple[int, ...] | None:
     """Return the down brokers that have newer data than this broker for its offline partitions.
 
     The result is None if starting this broker cannot lose records, and empty if it is unknown which replica was
     in sync last.
     """
-    stale = [
-        deficit
-        for deficit in affected
-        if deficit.which is PartitionClass.OFFLINE
-        and len(deficit.out) > 1
-        and broker not in deficit.last_in_sync
-    ]
+    stale = [deficit for deficit in offline if len(deficit.out) > 1 and broker not in deficit.last_in_sync]
     if not stale:
         return None
     return tuple(sorted({other for deficit in stale for other in deficit.last_in_sync if other in down}))

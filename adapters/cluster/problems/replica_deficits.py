@@ -8,16 +8,18 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
+from itertools import islice
 from typing import Final, NamedTuple, TypeAlias
 from weakref import WeakKeyDictionary
 
+from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.health import (
     PartitionClass,
     PartitionHealthKey,
     classify_by_numbers,
     select_partitions_to_classify,
 )
-from ktui.adapters.cluster.partitions import Column, joined_columns
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, joined_columns, partition_at
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 
@@ -43,6 +45,8 @@ UNWRITABLE_CLASSES: Final = frozenset({PartitionClass.OFFLINE, PartitionClass.UN
 """The classes in which some producers cannot write. They count even during a reassignment."""
 
 _MAX_CACHE_ENTRIES: Final = 65_536
+_MAX_ELR_LOOKUPS: Final = 2_000
+"""The number of partitions whose eligible leader replicas are looked up. The lookups are not cached."""
 
 _by_chunk: Final[WeakKeyDictionary[TopicChunk, DeficitCounts]] = WeakKeyDictionary()
 _by_topic_map: Final[WeakKeyDictionary[TopicMap, Counter[ReplicaDeficit]]] = WeakKeyDictionary()
@@ -60,6 +64,29 @@ def count_deficits(topics: TopicMap) -> DeficitCounts:
                 counts.update(count_chunk_deficits(chunk))
         _by_topic_map[topics] = counts  # cached last, so that no other thread sees a partial count
     return counts
+
+
+def count_offline(topics: TopicMap, candidates: CandidatesByTopic) -> DeficitCounts:
+    """Count the offline partitions by deficit. Known eligible leader replicas take the place of an empty ISR."""
+    deficits = count_deficits(topics).items()
+    counts = Counter(
+        {deficit: count for deficit, count in deficits if deficit.which is PartitionClass.OFFLINE}
+    )
+    entries = (
+        (topic, index, known)
+        for name, by_index in candidates.items()
+        if (topic := topics.get(name)) is not None
+        for index, known in by_index.items()
+    )
+    for topic, index, known in islice(entries, _MAX_ELR_LOOKUPS):
+        if index >= topic.partition_count:
+            continue
+        row = partition_at(topic.table, index)
+        if row.leader == NO_LEADER and not row.isr and row.leader_epoch == known.leader_epoch:
+            deficit = ReplicaDeficit(PartitionClass.OFFLINE, 0, tuple(sorted(row.replicas)))
+            counts[deficit] -= 1
+            counts[deficit._replace(last_in_sync=tuple(sorted(known.eligible)))] += 1
+    return +counts
 
 
 def count_chunk_deficits(chunk: TopicChunk) -> DeficitCounts:

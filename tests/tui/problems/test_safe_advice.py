@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.cluster.elections import LeaderCandidates
 from ktui.adapters.cluster.model import THROTTLE, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
@@ -43,6 +46,17 @@ def test_two_brokers_are_not_told_to_wait_for_each_other() -> None:
         problem = found[f"broker-missing:{number}"]
         assert shell_step(problem) == f"start broker {number}"
         assert "unclean.leader.election.enable" in (problem.reason or "")
+
+
+@pytest.mark.parametrize(("epochs_ago", "step"), [(0, "start broker 3 first"), (1, "start broker 2")])
+def test_an_eligible_leader_replica_is_started_before_a_stale_one(epochs_ago: int, step: str) -> None:
+    snapshot = two_brokers_down(isr=())
+    orders = snapshot.topics.get("orders")
+    assert orders is not None
+    known = LeaderCandidates(partition_at(orders.table, 0).leader_epoch - epochs_ago, eligible=(3,))
+    found = problems(replace(snapshot, leader_candidates={"orders": {0: known}}))
+    assert shell_step(found["broker-missing:2"]) == step
+    assert (found["broker-missing:3"].reason is None) == (epochs_ago == 0)
 
 
 def test_with_an_empty_isr_the_order_of_starts_is_unknown() -> None:

@@ -53,6 +53,8 @@ def detail_lines(
     impact = list(impact_lines(problem, snapshot, times, text_width))
     if damage.of and problem.kind is not ProblemKind.CLUSTER_UNREACHABLE:
         impact = [loss_line(damage, level, text_width) for level in ImpactLevel if level in damage.of]
+        if problem.start_first is not None and problem.reason:
+            impact.append((TextRun(problem.reason, Tone.WARN),))
     for line in (*impact, *affected_client_lines(problem, damage, users)):
         yield from _wrap_and_indent(line, text_width)
     if caused := [other for other in problems.problems if other.explained_by == problem.key]:

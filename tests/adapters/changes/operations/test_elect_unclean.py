@@ -72,6 +72,15 @@ def test_an_in_sync_leader_loses_nothing_only_if_its_log_is_long_enough(
     assert (plan_text.total_loss([forecast]) == "No committed records are lost.") == (lost == 0)
 
 
+def test_a_plan_for_several_partitions_starts_with_the_total_loss() -> None:
+    forecasts = [
+        ElectionForecast(replace(THREE, index=i), THREE.winner, seen) for i, seen in enumerate((40, None))
+    ]
+    assert next(plan_text.plan_facts("orders", forecasts)) == (
+        "2 offline partitions. The loss is at least 30 offsets, plus an unknown number in partition 1."
+    )
+
+
 def test_a_loss_that_depends_on_a_commit_says_so() -> None:
     forecast = ElectionForecast(THREE, THREE.winner, None, {"ahead": 25})
     assert (

@@ -29,3 +29,11 @@ async def test_an_offline_partition_offers_the_election_as_a_last_resort() -> No
         await ui.until(lambda: "Last resort: press O" in ui.text)
         assert "Next: start broker 3" in ui.text
         assert "O unclean election" in ui.keys
+
+
+async def test_the_details_warn_if_the_start_order_is_unknown() -> None:
+    offline = topic("orders", [partition(0, (2, 3), (), leader=-1)])
+    brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3, BrokerState.MISSING))
+    async with console(kraft([offline], brokers=brokers), first_screen="problems") as ui:
+        await ui.until(lambda: "cannot be read or written" in ui.text)
+        assert "start with the broker that stopped last" in ui.text
