@@ -150,7 +150,7 @@ class SetLogLevelOperation(Operation[SetLogLevel]):
             request=f"IncrementalAlterConfigs: logger {change.logger} of broker {change.broker}",
             receiver=f"broker {change.broker}",
             undo=undo if can_be_restored else f"restart broker {change.broker}.",
-            facts=tuple(_plan_facts(levels, change)),
+            facts=tuple(_plan_facts(levels, change, has_lock=context.target.is_locked)),
             warnings=tuple(_plan_warnings(change)),
         )
 
@@ -215,7 +215,7 @@ async def _has_level(admin: AdminClient, change: SetLogLevel) -> bool:
     return matches_parent(levels, change.logger) or levels.get(change.logger) == levels.get(ROOT)
 
 
-def _plan_facts(levels: Mapping[str, str], change: SetLogLevel) -> Iterator[str]:
+def _plan_facts(levels: Mapping[str, str], change: SetLogLevel, *, has_lock: bool) -> Iterator[str]:
     """Yield the old and new level, the number of other affected loggers, and how long the level lasts."""
     yield f"{change.logger}   {levels[change.logger]} → {describe_level(change.level)}"
     if inheritors := count_inheritors(levels, change.logger):
@@ -227,6 +227,8 @@ def _plan_facts(levels: Mapping[str, str], change: SetLogLevel) -> Iterator[str]
             f"ktui restores {describe_level(change.undo.level)} after "
             f"{format_exact_duration(change.duration_ms)}, or earlier if ktui exits."
         )
+        if has_lock:
+            yield "The level is restored even if changes are locked again by then."
 
 
 def _plan_warnings(change: SetLogLevel) -> Iterator[str]:

@@ -70,6 +70,15 @@ async def test_finishing_restores_early_even_if_the_lock_has_closed(fake: Cluste
     assert fake.lock.is_locked
 
 
+@pytest.mark.parametrize("environment", ["production", None])
+async def test_the_plan_says_that_the_restore_ignores_the_lock(
+    fake: Cluster, paths: ChangePaths, environment: str | None
+) -> None:
+    executor = ChangeExecutor(fake.admin, ConnectionConfig(environment=environment), paths=paths)
+    plan = await executor.plan(FOR_AN_HOUR)
+    assert ("even if changes are locked again" in plan.facts[-1]) == (environment is not None)
+
+
 async def test_a_level_that_someone_else_has_set_is_left_alone(fake: Cluster) -> None:
     await fake.set(FOR_AN_HOUR)
     fake.loggers.levels[REQUESTS] = "ERROR"
