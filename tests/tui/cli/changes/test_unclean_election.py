@@ -17,7 +17,7 @@ import pytest
 from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError
-from ktui.tui.cli.exits import exit_code_for
+from ktui.tui.cli.exits import exit_code_for, print_error
 from ktui.tui.cli.partitions import unclean
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_incidents import with_offline_orders
@@ -42,7 +42,7 @@ def admin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeAdmin:
         try:
             sys.exit(asyncio.run(work()))
         except AdapterError as error:
-            print(error, file=sys.stderr)
+            print_error(str(error))
             sys.exit(exit_code_for(error))
 
     monkeypatch.setattr(unclean, "open_cluster", open_cluster)
