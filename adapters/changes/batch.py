@@ -80,11 +80,18 @@ class ChangeBatch(Change):
         plans = batch.plans
         has_one_undo = len({plan.undo for plan in plans}) == 1
         facts = (fact for plan in plans for fact in _plan_facts(plan, with_undo=not has_one_undo))
+        warned: dict[str, list[str]] = {}
+        for plan in plans:
+            for warning in plan.warnings:
+                warned.setdefault(warning, []).append(plan.name)
         return replace(
             plans[0],
             subject=self.subject,
             facts=(*facts, *(f"Skipped: {reason}" for reason in batch.skipped)),
-            warnings=tuple(f"{plan.name}: {warning}" for plan in plans for warning in plan.warnings),
+            warnings=tuple(
+                text if len(names) == len(plans) > 1 else f"{', '.join(names)}: {text}"
+                for text, names in warned.items()
+            ),
             undo=plans[0].undo if has_one_undo else "see each entry above.",
             command=" && ".join(plan.command for plan in plans),
             kafka_command=None,

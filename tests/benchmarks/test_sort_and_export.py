@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.bench, pytest.mark.timeout(900)]
 
 MAX_RATIO: Final = 3.0
 KEYS: Final = 60
-KEY_GAP_S: Final = 0.05
+KEY_GAP_S: Final = 0.1
 FIRST_ROW: Final = 4
 SCREENS: Final = {"topics": (10_000, "size"), "partitions": (200_000, "leader")}
 
@@ -47,13 +47,12 @@ class Keyboard:
 
 
 def sort(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
-    """Reverse the order before every key, so that each one arrives while the list is being sorted."""
+    """Sort by one column after another. Time the key that starts each sort, and one that follows it at once."""
     seconds = []
-    for _ in range(KEYS):
+    for _ in range(KEYS // 2):
         title = keyboard.terminal.screen_text()[2]
-        keyboard.terminal.press("S")
+        seconds.append(keyboard.terminal.answer("s", lambda lines, title=title: lines[2] != title, 30)[1])
         seconds.append(keyboard.jump())
-        keyboard.terminal.wait_for(lambda lines, title=title: lines[2] != title)
     return seconds
 
 

@@ -8,6 +8,8 @@ from ktui.adapters.changes.batch import BatchPlan, ChangeBatch
 from ktui.adapters.changes.change import Change, ChangeSubject, Confirmation
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
 from ktui.tui.dialogs.change_dialog import ChangeDialog
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, line
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -23,6 +25,11 @@ class BatchDialog(ChangeDialog):
         assert isinstance(change, ChangeBatch)
         self._batch = change
         return change.subject, change.confirmation
+
+    def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
+        """Format the plan with all names at the top, because the details may not fit on the screen."""
+        target, *details = super().format_plan(plan)
+        return target, line(safe(", ".join(plan.subject.names))), *details
 
     async def _check_allowed(self, cluster: LiveCluster) -> None:
         for change in self._batch.changes:

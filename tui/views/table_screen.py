@@ -203,7 +203,7 @@ class TableScreen(View):
 
     def _sort_by_next_column(self) -> None:
         """Sort by the next visible column. After the last one, return to the default order or to the first column."""
-        columns, shown = self.sortable_columns(), self.active_table.shown_columns
+        columns, shown = self.sortable_columns(), self.active_table.default_columns
         keys, (current, _) = [column.key for column in columns], self.effective_sort or ("", False)
         later = columns[keys.index(current) + 1 :] if current in keys else columns
         candidates = (*later, *(() if self.has_default_order else columns))

@@ -14,8 +14,10 @@ from textual.scroll_view import ScrollView
 from textual.strip import Strip
 
 from ktui.frozen import frozen
+from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.tables.rows import EMPTY_MODEL, OrderedRows, Row, RowModel
+from ktui.widgets.tables.table_lines import GUTTER
 from ktui.widgets.tables.table_painter import TablePainter
 from ktui.widgets.text.cells import ColumnSpec
 from ktui.widgets.text.tones import ToneStyles, tone_css
@@ -205,6 +207,11 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Return the keys of the columns that fit in the current width."""
         return tuple(placed.spec.key for placed in self._painter.column_layout(self._content_size.width))
 
+    @property
+    def default_columns(self) -> tuple[str, ...]:
+        """Return the keys of the columns that fit in the current width when none gives way to the sort column."""
+        return tuple(placed.spec.key for placed in lay_out(self.columns, self._content_size.width - GUTTER))
+
     def set_columns(self, columns: Sequence[ColumnSpec]) -> None:
         """Replace the columns, repainting the table if they changed."""
         if tuple(columns) != self._painter.columns:
@@ -218,8 +225,13 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
 
     @sort.setter
     def sort(self, sort: tuple[str, bool] | None) -> None:
+        if sort == self._sort:
+            return
         self._sort = sort
-        self._repaint_changed(range(HEADER_HEIGHT))
+        if self._painter.show_sort_column(None if sort is None else sort[0], self._content_size.width):
+            self._repaint_all()
+        else:
+            self._repaint_changed(range(HEADER_HEIGHT))
 
     @property
     def empty_text(self) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from ktui.frozen import frozen
 from ktui.widgets.text.cells import ColumnSpec
@@ -44,6 +45,17 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[PlacedColumn, ..
         widths[index] += share
         spare -= share
     return _place_columns(columns, widths)
+
+
+def lay_out_with(columns: Sequence[ColumnSpec], width: int, wanted: str | None) -> tuple[PlacedColumn, ...]:
+    """Lay out the columns so that the one with the key `wanted` is shown, if dropping optional ones makes it fit."""
+    placed = lay_out(columns, width)
+    if wanted is None or any(column.spec.key == wanted for column in placed):
+        return placed
+    kept = lay_out(
+        [replace(spec, rank=0, leaves=0) if spec.key == wanted else spec for spec in columns], width
+    )
+    return kept if kept and kept[-1].start + kept[-1].width <= width else placed
 
 
 def _fitting_columns(columns: Sequence[ColumnSpec], width: int) -> list[int]:

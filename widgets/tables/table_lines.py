@@ -30,10 +30,12 @@ def header_line(columns: Sequence[PlacedColumn], sort: tuple[str, bool] | None) 
     for placed in columns:
         spec = placed.spec
         arrow = ("↓" if sort[1] else "↑") if sort and sort[0] == spec.key else ""
-        title = fit(spec.title, placed.width - len(arrow), spec.align)
+        # The arrow moves into the gap after a title that fills its column.
+        is_full = text_width(spec.title) >= placed.width and placed is not columns[-1]
+        title = fit(spec.title, placed.width - (0 if is_full else len(arrow)), spec.align)
         if arrow and spec.align is Align.LEFT:
             title = title.rstrip()
-        parts.append(fit(title + arrow, placed.width) + " " * GAP)
+        parts.append(fit(title + arrow, placed.width + GAP))
     return TextRun("".join(parts).rstrip(), Tone.TITLE)
 
 

@@ -8,7 +8,7 @@ from rich.style import Style
 from textual.strip import Strip
 
 from ktui.aliases import method_aliases
-from ktui.widgets.tables.columns import GAP, PlacedColumn, lay_out
+from ktui.widgets.tables.columns import GAP, PlacedColumn, lay_out_with
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.tables.table_lines import GUTTER, NO_CLIPPED_NAMES, clip_lookalikes, header_line, row_runs
 from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone, line
@@ -25,6 +25,7 @@ class TablePainter:
         self.columns = columns
         self._placed: tuple[PlacedColumn, ...] = ()
         self._width = -1
+        self._sorted_by: str | None = None
         self._clipped = NO_CLIPPED_NAMES
 
     def use_columns(self, columns: tuple[ColumnSpec, ...]) -> None:
@@ -32,11 +33,19 @@ class TablePainter:
         self.columns = columns
         self._width = -1
 
+    def show_sort_column(self, key: str | None, width: int) -> bool:
+        """Make room for the sort column, and return whether that changes the layout."""
+        if key == self._sorted_by:
+            return False
+        before = self.column_layout(width)
+        self._sorted_by, self._width = key, -1
+        return self.column_layout(width) != before
+
     def column_layout(self, width: int) -> tuple[PlacedColumn, ...]:
         """Return the visible columns and their positions at `width`, cached for the last width."""
         if width != self._width:
             self._width = width
-            self._placed = lay_out(self.columns, width - GUTTER)
+            self._placed = lay_out_with(self.columns, width - GUTTER, self._sorted_by)
         return self._placed
 
     def distinguish_names(self, rows: Sequence[Row], width: int) -> bool:

@@ -190,7 +190,7 @@ async def test_its_word_keeps_the_chart_that_is_shown() -> None:
 
 async def test_a_line_that_filters_nothing_is_not_kept_when_a_tab_is_clicked() -> None:
     async with console(small()) as ui:
-        await ui.press("9", "slash", "x")
-        quorum = ui.app.pages.view
+        await ui.press("c", "slash", "x")
+        chart = ui.app.pages.view
         await ui.app.dispatch.run("topics")
-        assert quorum.filter_text == ""
+        assert chart.filter_text == ""

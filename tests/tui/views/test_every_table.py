@@ -139,7 +139,7 @@ async def check_sorting(table: Table) -> None:
 
 
 async def check_sort_key_and_click(table: Table) -> None:
-    shown = table.widget.shown_columns
+    shown = table.widget.default_columns
     await table.run(f"sort {next(column.name for column in table.widget.columns if column.key == shown[0])}")
     for key in shown[1:]:
         await table.run("sort")
