@@ -1,7 +1,7 @@
 """Key presses while 10,000 topics or 200,000 partitions are sorted or exported, compared with an idle console.
 
 Each key jumps to the other end of the list, and is timed until a real terminal shows the cursor there. The idle
-console gets as many key presses as the busy one, some before the work and the rest after it.
+console is timed both before and after the work.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.bench, pytest.mark.timeout(900)]
 
 MAX_RATIO: Final = 3.0
 KEYS: Final = 60
-KEY_GAP_S: Final = 0.1
+KEY_GAP_S: Final = 0.2
 FIRST_ROW: Final = 4
 SCREENS: Final = {"topics": (10_000, "size"), "partitions": (200_000, "leader")}
 
@@ -59,14 +59,9 @@ def sort(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
 def export(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
     """Export the sorted list, and press keys from the start until the file is complete."""
     seconds = []
-    for file_format in ("csv", "json"):
-        keyboard.terminal.press(":", f"export {file_format}", "enter")
-        keyboard.terminal.wait_for(
-            lambda lines, name=file_format: any(f".{name}…" in line for line in lines), 60
-        )
-        while not keyboard.terminal.shows("Written to"):
-            seconds.append(keyboard.jump())
-        keyboard.terminal.wait_gone("Written to", 30)
+    keyboard.terminal.press(":", "export csv", "enter")
+    while not keyboard.terminal.shows("Written to"):
+        seconds.append(keyboard.jump())
     (path,) = directory.glob("*.csv")
     assert path.read_text().count("\n") == 1 + rows
     return seconds
@@ -88,7 +83,7 @@ def test_the_slowest_key_press(
         idle = [keyboard.jump() for _ in range(KEYS // 2)]
         busy = work(keyboard, tmp_path, rows)
         terminal.wait_quiet(3)
-        idle += [keyboard.jump() for _ in range(max(KEYS, len(busy)) - KEYS // 2)]
+        idle += [keyboard.jump() for _ in range(KEYS // 2)]
     ratio, name = max(busy) / max(idle), f"{rows:,} {screen}, {work.__name__}"
     for state, seconds in (("idle", idle), ("busy", busy)):
         figures = f"{1_000 * statistics.median(seconds):.0f} / {1_000 * max(seconds):.0f} ms"

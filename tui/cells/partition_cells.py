@@ -122,7 +122,7 @@ def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
             runs.append(TextRun(f"{gap}{broker}{GONE}", Tone.BAD))
         else:
             runs.append(TextRun(f"{gap}{broker}{LAGS}", Tone.WARN))
-    return replace(runs[0], value=partition.replicas), *runs[1:]
+    return TextRun(runs[0].text, runs[0].tone, value=partition.replicas), *runs[1:]
 
 
 def isr_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> TextRun:

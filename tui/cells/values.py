@@ -46,10 +46,11 @@ def cell_value(cell: Cell, column: ColumnSpec) -> object:
 
     Without an explicit value, that is the cell's text, or the integer that a right-aligned column shows.
     """
-    for run in as_line(cell):
+    runs = as_line(cell)
+    for run in runs:
         if run.value is not NO_VALUE:
             return run.value
-    text = plain(cell).strip()
+    text = (runs[0].text if len(runs) == 1 else plain(runs)).strip()
     if column.align is Align.RIGHT:
         if _INTEGER.fullmatch(text):
             return int(text.replace(",", ""))
