@@ -11,7 +11,6 @@ from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import NotSupportedError
-from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
 
 MAX_BATCH_PARTITIONS: Final = 2_000
 """The limit of partitions per batch, because the leader reads a segment of each."""
@@ -29,24 +28,6 @@ async def fetch_last_writes(
     for batch in islice(_batch_topics(topics), MAX_BATCHES):
         timestamps |= await _fetch_batch(KafkaClient(pool, timeout_s=timeout_s), batch)
     return timestamps
-
-
-def take_within(topics: Iterable[Topic], budget_bytes: float) -> tuple[list[Topic], int]:
-    """Return the first topics whose last writes one batch can read within a traffic budget, and the bytes it takes.
-
-    At least one topic is returned if there is any, even if it exceeds the budget.
-    """
-    taken, total_bytes, partitions = list[Topic](), 0, 0
-    for topic in topics:
-        if topic.partition_count > MAX_BATCH_PARTITIONS:
-            continue
-        cost_bytes = sample_cost_bytes(topic)
-        partitions += topic.partition_count
-        if taken and (total_bytes + cost_bytes > budget_bytes or partitions > MAX_BATCH_PARTITIONS):
-            break
-        taken.append(topic)
-        total_bytes += cost_bytes
-    return taken, total_bytes
 
 
 def _batch_topics(topics: Iterable[Topic]) -> Iterator[Sequence[Topic]]:

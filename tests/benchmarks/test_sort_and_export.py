@@ -58,8 +58,10 @@ def sort(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
 
 def export(keyboard: Keyboard, directory: Path, rows: int) -> list[float]:
     """Export the sorted list, and press keys from the start until the file is complete."""
-    seconds = []
-    keyboard.terminal.press(":", "export csv", "enter")
+    keyboard.terminal.press(":", "export csv")
+    keyboard.terminal.wait_for("export csv", 30)
+    keyboard.terminal.wait_quiet(0.5)
+    seconds = [keyboard.terminal.answer("enter", lambda lines: "enter run" not in lines[-1], 30)[1]]
     while not keyboard.terminal.shows("Written to"):
         seconds.append(keyboard.jump())
     (path,) = directory.glob("*.csv")

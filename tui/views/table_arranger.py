@@ -7,9 +7,9 @@ from typing import Final
 
 from textual.widget import Widget
 
+from ktui.tui.cells.row_order import ArrangedRows, RowCriteria, arrange_rows, reapply_order
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.lists.rebuild import IncrementalRebuilder
-from ktui.tui.lists.row_order import ArrangedRows, RowCriteria, arrange_rows, reapply_order
 from ktui.tui.lists.slices import Steps
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel

@@ -10,10 +10,10 @@ from textual import on
 
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.selection import Resource
+from ktui.tui.cells.row_order import CellSort, RowCriteria, starts_descending
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import InputPriority
-from ktui.tui.lists.row_order import CellSort, RowCriteria, starts_descending
 from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.sort_argument import parse_sort_argument
 from ktui.tui.text.chart_data import file_stem

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from math import inf
 from typing import TYPE_CHECKING, Final
 
@@ -63,10 +63,10 @@ class LastWriteSweep:
 
     async def _fetch_next(self, cluster: LiveCluster) -> LastWriteTimes:
         """Fetch the last writes of as many due topics as one period's budget allows. Runs on the feed's thread."""
-        from ktui.adapters.polling.last_writes import fetch_last_writes, take_within
+        from ktui.adapters.polling.last_writes import fetch_last_writes
 
         now, bytes_per_s = self._state.monotonic(), cluster.target.rates_bytes_per_s * BUDGET_SHARE
-        batch, cost_bytes = take_within(self._due_topics(now), bytes_per_s * PERIOD_S)
+        batch, cost_bytes = _take_within(self._due_topics(now), bytes_per_s * PERIOD_S)
         if len(self._read_at) > 2 * len(self._state.newest.topics):
             self._read_at = {name: at for name, at in self._read_at.items() if now - at < REPEAT_S}
         self._read_at.update((topic.name, now) for topic in batch)
@@ -82,3 +82,24 @@ class LastWriteSweep:
             self._next_at = self._state.monotonic() + REPEAT_S
         elif self._reader.error is None and self._reader.value:
             self._received(self._reader.value)
+
+
+def _take_within(topics: Iterable[Topic], budget_bytes: float) -> tuple[list[Topic], int]:
+    """Return the first topics whose last writes one batch can read within a traffic budget, and the bytes it takes.
+
+    At least one topic is returned if there is any, even if it exceeds the budget.
+    """
+    from ktui.adapters.polling.last_writes import MAX_BATCH_PARTITIONS
+    from ktui.adapters.rates.sampling.idle_topics import sample_cost_bytes
+
+    taken, total_bytes, partitions = list[Topic](), 0, 0
+    for topic in topics:
+        if topic.partition_count > MAX_BATCH_PARTITIONS:
+            continue
+        cost_bytes = sample_cost_bytes(topic)
+        partitions += topic.partition_count
+        if taken and (total_bytes + cost_bytes > budget_bytes or partitions > MAX_BATCH_PARTITIONS):
+            break
+        taken.append(topic)
+        total_bytes += cost_bytes
+    return taken, total_bytes

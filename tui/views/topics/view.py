@@ -172,12 +172,12 @@ class TopicsView(DetailedTableView):
         A list that is sorted by last write needs those of all its topics.
         """
         selected = self.current_topic()
-        if rows.LAST_WRITE_COLUMN in self.table.shown_columns:
+        if self.sort[0] == rows.LAST_WRITE_COLUMN and self._activity_filter is None:
+            self._last_writes.poll_all(self._listed_topics)
+        elif rows.LAST_WRITE_COLUMN in self.table.shown_columns:
             self._last_writes.poll(self.visible_topics())
         elif selected is not None and self.detail_panel.display:
             self._last_writes.poll((selected,))
-        if self.sort[0] == rows.LAST_WRITE_COLUMN and self._activity_filter is None:
-            self._last_writes.poll_all(self._listed_topics)
 
     @property
     def has_time_dependent_rows(self) -> bool:
