@@ -7,11 +7,11 @@ checking the processes that its state file names.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from ktui.adapters.sandbox import servers
 from ktui.adapters.sandbox.artifacts.downloads import class_path
@@ -25,12 +25,15 @@ from ktui.adapters.sandbox.layout import (
     check_new,
     check_spec,
     controller_servers,
+    kafka_nodes,
     new_state,
     ports_needed,
     remove_sandbox,
     role_addresses,
     with_controller,
+    with_node_version,
     with_workers,
+    without_zookeeper,
 )
 from ktui.adapters.sandbox.locked_jars import release_name
 from ktui.adapters.sandbox.nodes import faults, processes
@@ -39,7 +42,7 @@ from ktui.adapters.sandbox.nodes.lock_files import locked
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.nodes.processes import ProcessState
 from ktui.adapters.sandbox.properties import check_properties
-from ktui.adapters.sandbox.releases import can_migrate, exact_version
+from ktui.adapters.sandbox.releases import VERSIONS, can_migrate, exact_version
 from ktui.adapters.sandbox.security.scram import create_scram_users
 from ktui.adapters.sandbox.security.secured_files import (
     connection_methods,
@@ -69,6 +72,7 @@ from ktui.aliases import method_aliases
 Progress = Callable[[str], None]
 
 _MAX_PORT_ATTEMPTS: Final = 3
+_PROPERTY_FIELDS: Final = ("properties", "broker_properties", "controller_properties")
 
 
 @method_aliases(fault="inject_fault")
@@ -121,7 +125,9 @@ class Sandbox:
     def up(self) -> SandboxStatus:
         """Start stopped nodes, resume hung nodes, and wait until every broker is ready."""
         check_spec(self._spec)
-        check_properties(self._spec.properties)
+        check_properties(
+            {**self._spec.properties, **self._spec.broker_properties, **self._spec.controller_properties}
+        )
         with self._lock():
             state = self._add_missing_workers(self._reconcile_state(load_state(self._data_dir)))
             before = self.status()
@@ -156,10 +162,7 @@ class Sandbox:
     def inject_fault(self, action: FaultAction, name: str) -> SandboxStatus:
         """Kill, hang, resume, stop or restart the named node, and return the status once that is done."""
         with self._lock():
-            state = load_state(self._data_dir)
-            if state is None:
-                raise SandboxError(f"there is no sandbox in {self._data_dir}")
-            node = faults.find_node(state, name)
+            node = faults.find_node(self._require_state(), name)
             match action:
                 case FaultAction.KILL:
                     faults.kill(node)
@@ -170,14 +173,14 @@ class Sandbox:
                 case FaultAction.STOP:
                     self._stop_node(node)
                 case FaultAction.RESTART:
-                    self._stop_node(node)
-                    self._start_nodes((node,), brokers=())
+                    self._restart_node(node.name)
             return self.status()
 
-    def migrate(self) -> SandboxStatus:
+    def migrate(self, *, skipping: Collection[str] = ()) -> SandboxStatus:
         """Start migrating a running ZooKeeper cluster to KRaft: add a controller and restart each broker.
 
         Return once every broker is ready again. The controller takes over by itself shortly afterwards.
+        The brokers named in `skipping` are left as they are until their next restart.
         """
         with self._lock():
             state = load_state(self._data_dir)
@@ -189,9 +192,85 @@ class Sandbox:
             format_migrating_controller(self._prepare_runtime(), self._data_dir, state)
             self._start_nodes(state.nodes_with_role(Role.CONTROLLER), brokers=())
             for broker in state.nodes_with_role(Role.BROKER):
-                self._stop_node(broker)
-                self._start_nodes((broker,), brokers=())
+                if broker.name not in skipping:
+                    self._restart_node(broker.name)
             return self.status()
+
+    def migrate_broker(self, name: str) -> SandboxStatus:
+        """Restart a broker of a migrating cluster in KRaft mode."""
+        with self._lock():
+            node = faults.find_node(self._require_migration(), name)
+            if node.role is not Role.BROKER:
+                raise SandboxError(f"{name} is not a broker")
+            self._save_node(replace(node, is_migrated=True))
+            self._restart_node(name)
+            return self.status()
+
+    def finalize_migration(self) -> SandboxStatus:
+        """Restart the controller without ZooKeeper and remove ZooKeeper. The sandbox is then a KRaft cluster.
+
+        Like Kafka, this does not check the brokers. One that is still in ZooKeeper mode stays so until it restarts.
+        """
+        with self._lock():
+            state = self._require_migration()
+            save_state(self._data_dir, without_zookeeper(state))
+            try:
+                for controller in state.nodes_with_role(Role.CONTROLLER):
+                    self._restart_node(controller.name)
+            finally:
+                servers.stop_together(self._data_dir, state.nodes_with_role(Role.ZOOKEEPER))
+            return self.status()
+
+    def upgrade(self, version: str, names: Sequence[str] = ()) -> SandboxStatus:
+        """Restart the named nodes, or else all controllers and brokers, one at a time on another Kafka version.
+
+        The data and the feature levels are kept. An older version rolls the nodes back.
+        """
+        version = exact_version(version)
+        with self._lock():
+            state = self._require_state()
+            if state.mode not in VERSIONS[version]:
+                raise SandboxError(f"Kafka {version} cannot run a sandbox in {state.mode} mode")
+            nodes = [faults.find_node(state, name) for name in names] or kafka_nodes(state)
+            for node in nodes:
+                if node not in kafka_nodes(state):
+                    raise SandboxError(f"{node.name} is not a broker or controller")
+            class_path(
+                release_name(version), self._progress
+            )  # A failed download must not leave a node stopped.
+            for node in nodes:
+                state = self._require_state()
+                save_state(
+                    self._data_dir, with_node_version(state, faults.find_node(state, node.name), version)
+                )
+                self._restart_node(node.name)
+            return self.status()
+
+    def set_broker_properties(self, properties: Mapping[str, str]) -> None:
+        """Replace the properties that only brokers have. Each broker applies them at its next restart."""
+        check_properties(properties)
+        with self._lock():
+            save_state(self._data_dir, replace(self._require_state(), broker_properties=dict(properties)))
+
+    def _require_state(self) -> SandboxState:
+        """Return the saved state. Raises SandboxError if there is none."""
+        state = load_state(self._data_dir)
+        if state is None:
+            raise SandboxError(f"there is no sandbox in {self._data_dir}")
+        return state
+
+    def _require_migration(self) -> SandboxState:
+        """Return the saved state. Raises SandboxError unless the cluster is migrating to KRaft."""
+        state = self._require_state()
+        if not state.is_migrating:
+            raise SandboxError(f"the sandbox in {self._data_dir} is not migrating to KRaft")
+        return state
+
+    def _restart_node(self, name: str) -> None:
+        """Shut down a node if it is running, and start it as the state file now describes it."""
+        node = faults.find_node(self._require_state(), name)
+        self._stop_node(node)
+        self._start_nodes((node,), brokers=())
 
     @contextmanager
     def _lock(self) -> Iterator[None]:
@@ -216,25 +295,24 @@ class Sandbox:
             self._spec,
             controllers=self._spec.coordinators,
             kafka_version=exact_version(self._spec.kafka_version or state.kafka_version),
+            release_version=self._spec.release_version or state.release_version,
         )
-        if (
-            replace(existing, properties=requested.properties, connect_workers=requested.connect_workers)
-            != requested
-        ):
+        properties: dict[str, Any] = {name: dict(getattr(requested, name)) for name in _PROPERTY_FIELDS}
+        if replace(existing, connect_workers=requested.connect_workers, **properties) != requested:
             raise SandboxError(
                 f"{self._data_dir} already has a {existing.mode} sandbox (Kafka {state.kafka_version}, "
                 f"{existing.brokers} brokers, {existing.coordinators} {_coordinator_label(existing)}, security "
                 f"{existing.security.value.lower()}); use another --data-dir, or remove it with `ktui sandbox "
                 "down --delete`"
             )
-        if dict(existing.properties) == dict(requested.properties):
+        if replace(state, **properties) == state:
             return state
         if self.status().is_running:
             raise SandboxError(
                 f"the sandbox in {self._data_dir} is running with different properties; stop it first with "
                 "`ktui sandbox down`"
             )
-        return replace(state, properties=dict(requested.properties))
+        return replace(state, **properties)
 
     def _add_missing_workers(self, state: SandboxState | None) -> SandboxState | None:
         """Add any missing Connect workers to the state, save it and return it."""
@@ -314,7 +392,7 @@ class Sandbox:
 
         def start(node: Node) -> StartedServer:
             """Start a node's server and save its process in the state file."""
-            server = servers.start(runtime, self._data_dir, node)
+            server = servers.start(self._runtime_for(node, runtime), self._data_dir, node)
             started.append(server.node)
             self._save_node(server.node)
             return server
@@ -378,6 +456,12 @@ class Sandbox:
             format_storage(runtime, self._data_dir, state)
             save_state(self._data_dir, replace(state, is_formatted=True))
         return runtime
+
+    def _runtime_for(self, node: Node, runtime: Runtime) -> Runtime:
+        """Return the runtime with the jars of the node's own Kafka version, if it has one."""
+        if node.kafka_version is None:
+            return runtime
+        return replace(runtime, class_path=class_path(release_name(node.kafka_version), self._progress))
 
     def _save_node(self, node: Node) -> None:
         """Update one node in the state file."""

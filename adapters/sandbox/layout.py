@@ -17,7 +17,7 @@ import platformdirs
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.listeners import FOLDER as SECURITY_FOLDER
 from ktui.adapters.sandbox.listeners import LISTENERS
-from ktui.adapters.sandbox.releases import resolve_version
+from ktui.adapters.sandbox.releases import has_dynamic_quorum, resolve_version
 from ktui.adapters.sandbox.spec import HOST, MAX_NODES, Role, SandboxMode, SandboxSpec
 from ktui.adapters.sandbox.state import FIRST_CONTROLLER, STATE_FILE, Node, SandboxState
 
@@ -91,6 +91,10 @@ def new_state(spec: SandboxSpec, ports: Sequence[int]) -> SandboxState:
         nodes=tuple(_create_nodes(spec, free_ports)),
         kafka_version=resolve_version(spec),
         properties=dict(spec.properties),
+        broker_properties=dict(spec.broker_properties),
+        controller_properties=dict(spec.controller_properties),
+        release_version=spec.release_version,
+        has_static_quorum=spec.release_version is not None and not has_dynamic_quorum(spec.release_version),
     )
     return with_workers(state, tuple(islice(free_ports, spec.connect_workers)))
 
@@ -100,7 +104,34 @@ def with_controller(state: SandboxState, cluster_id: str, port: int) -> SandboxS
     controller = Node(
         name=f"{Role.CONTROLLER}-{FIRST_CONTROLLER}", role=Role.CONTROLLER, id=FIRST_CONTROLLER, port=port
     )
-    return replace(state, cluster_id=cluster_id, nodes=(*state.nodes, controller))
+    return replace(state, cluster_id=cluster_id, nodes=(*state.nodes, controller), has_static_quorum=True)
+
+
+def without_zookeeper(state: SandboxState) -> SandboxState:
+    """Return the state of a migrating cluster as a KRaft cluster."""
+    nodes = tuple(node for node in state.nodes if node.role is not Role.ZOOKEEPER)
+    return replace(state, mode=SandboxMode.KRAFT, nodes=nodes)
+
+
+def with_node_version(state: SandboxState, node: Node, version: str) -> SandboxState:
+    """Return the state with one node on another Kafka version, which becomes the sandbox's once all nodes have it."""
+    changed = replace(
+        state.with_node(replace(node, kafka_version=version)), has_static_quorum=not is_quorum_dynamic(state)
+    )
+    if any((server.kafka_version or state.kafka_version) != version for server in kafka_nodes(changed)):
+        return changed
+    nodes = tuple(replace(server, kafka_version=None) for server in changed.nodes)
+    return replace(changed, nodes=nodes, kafka_version=version)
+
+
+def kafka_nodes(state: SandboxState) -> tuple[Node, ...]:
+    """Return the dedicated controllers, followed by the brokers."""
+    return (*state.nodes_with_role(Role.CONTROLLER), *state.nodes_with_role(Role.BROKER))
+
+
+def is_quorum_dynamic(state: SandboxState) -> bool:
+    """Return whether the voters are stored in the metadata log, instead of being listed in each node's config."""
+    return has_dynamic_quorum(state.kafka_version) and not state.has_static_quorum
 
 
 def with_workers(state: SandboxState, ports: Sequence[int]) -> SandboxState:

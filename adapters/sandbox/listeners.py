@@ -62,12 +62,16 @@ def listener_ports(state: SandboxState, node: Node) -> dict[str, int]:
     }
 
 
-def authorizer_settings(state: SandboxState) -> dict[str, str]:
-    """Return the authorizer properties for brokers and KRaft controllers. An unsecured sandbox has none."""
+def authorizer_settings(state: SandboxState, node: Node | None = None) -> dict[str, str]:
+    """Return the authorizer properties for brokers and KRaft controllers. An unsecured sandbox has none.
+
+    During a migration, the authorizer depends on the `node`.
+    """
     if state.security is SandboxSecurity.PLAINTEXT:
         return {}
+    mode = SandboxMode.KRAFT if node is not None and state.uses_kraft(node) else state.mode
     return {
-        "authorizer.class.name": _AUTHORIZERS[state.mode],
+        "authorizer.class.name": _AUTHORIZERS[mode],
         "super.users": f"User:ANONYMOUS;User:{ADMIN}",
     }
 

@@ -8,10 +8,9 @@ from types import MappingProxyType
 from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.layout import controller_servers, node_data_dir, role_addresses
+from ktui.adapters.sandbox.layout import controller_servers, is_quorum_dynamic, node_data_dir, role_addresses
 from ktui.adapters.sandbox.listeners import LISTENERS, authorizer_settings, listener_ports, listener_settings
-from ktui.adapters.sandbox.releases import has_dynamic_quorum
-from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode, SandboxSecurity
+from ktui.adapters.sandbox.spec import HOST, Role, SandboxSecurity
 from ktui.adapters.sandbox.state import Node, SandboxState
 
 MANAGED_PROPERTIES: Final = frozenset({
@@ -68,21 +67,23 @@ def server_properties(
         **_SMALL_FOOTPRINT,
         **_internal_topic_settings(len(state.nodes_with_role(Role.BROKER))),
     }
-    settings |= authorizer_settings(state)
-    if state.mode is SandboxMode.KRAFT:
+    settings |= authorizer_settings(state, node)
+    if state.uses_kraft(node):
         settings |= _FAILURE_DETECTION | _SMALL_FOOTPRINT_KRAFT | _kraft_settings(state, node)
         settings["share.coordinator.state.topic.replication.factor"] = settings[
             "offsets.topic.replication.factor"
         ]
-    elif node.role is Role.BROKER:
+    else:
         settings |= _zookeeper_broker_settings(state, node)
-    if state.is_migrating:
-        settings |= _FAILURE_DETECTION | _migration_settings(state, node)
+    if state.is_migrating and not node.is_migrated:
+        settings |= _FAILURE_DETECTION | _migration_settings(state)
     settings["log.dirs"] = node_data_dir(data_dir, node)
     if node.role is Role.BROKER:
         settings["broker.rack"] = f"r{(node.id - 1) % 3 + 1}"
         settings |= listener_settings(data_dir, state, passwords)
-    return properties_text({**{name: str(value) for name, value in settings.items()}, **state.properties})
+    return properties_text(
+        {**{name: str(value) for name, value in settings.items()}, **state.overrides(node)}
+    )
 
 
 def zookeeper_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
@@ -147,7 +148,7 @@ def _kraft_settings(state: SandboxState, node: Node) -> dict[str, object]:
 
 def _quorum_settings(state: SandboxState) -> dict[str, object]:
     """Return the setting that locates the controllers: bootstrap servers for a dynamic quorum, or static voters."""
-    if has_dynamic_quorum(state.kafka_version):
+    if is_quorum_dynamic(state):
         return {"controller.quorum.bootstrap.servers": controller_servers(state)}
     return {"controller.quorum.voters": _format_voters(state)}
 
@@ -175,19 +176,15 @@ def _zookeeper_broker_settings(state: SandboxState, node: Node) -> dict[str, obj
     }
 
 
-def _migration_settings(state: SandboxState, node: Node) -> dict[str, object]:
+def _migration_settings(state: SandboxState) -> dict[str, object]:
     """Return the settings of a broker or controller during a migration from ZooKeeper to KRaft."""
-    settings: dict[str, object] = {
+    return {
         "zookeeper.metadata.migration.enable": "true",
         "zookeeper.connect": role_addresses(state, Role.ZOOKEEPER),
         "controller.quorum.voters": _format_voters(state),
         "controller.listener.names": "CONTROLLER",
         "listener.security.protocol.map": f"CONTROLLER:PLAINTEXT,{_format_protocol_map(state)}",
     }
-    if node.role is Role.CONTROLLER:
-        listeners = f"CONTROLLER://{HOST}:{node.port}"
-        settings |= {"process.roles": "controller", "node.id": node.id, "listeners": listeners}
-    return settings
 
 
 def _format_listeners(state: SandboxState, node: Node) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
@@ -30,6 +31,7 @@ _MODE_LABELS: Final = {SandboxMode.KRAFT: "KRaft", SandboxMode.ZOOKEEPER: "ZooKe
 _MIN_DYNAMIC_QUORUM_VERSION: Final = (3, 9)
 """The first version that can add and remove controllers (KIP-853). Before it, every node's config lists them all."""
 _MIN_MIGRATION_VERSION: Final = (3, 6)
+_MIN_RELEASE_VERSION: Final = (3, 3)
 _MIN_SECURED_VERSIONS: Final = {SandboxMode.ZOOKEEPER: (3, 3), SandboxMode.KRAFT: (3, 5)}
 """The first version in each mode that reads PEM files with unencrypted keys and creates SCRAM users through the API.
 """
@@ -62,7 +64,22 @@ def resolve_version(spec: SandboxSpec) -> str:
         raise SandboxError(
             f"--security requires Kafka {oldest} or newer with {_MODE_LABELS[spec.mode]}, not {version}"
         )
+    if spec.release_version is not None:
+        _check_release_version(spec.release_version, spec.mode, version)
     return version
+
+
+def _check_release_version(release: str, mode: SandboxMode, version: str) -> None:
+    """Raise SandboxError unless this Kafka version can format storage with the feature levels of `release`."""
+    if mode is not SandboxMode.KRAFT:
+        raise SandboxError(
+            "--release-version needs KRaft. With ZooKeeper, use --broker-property inter.broker.protocol.version=VERSION"
+        )
+    is_release = re.fullmatch(r"[0-9]{1,2}\.[0-9]{1,2}", release) is not None
+    if not is_release or not _MIN_RELEASE_VERSION <= _parse_version(release) <= _parse_version(version):
+        raise SandboxError(
+            f"--release-version must be a release from 3.3 to {version.rpartition('.')[0]}, not {release}"
+        )
 
 
 def has_dynamic_quorum(version: str) -> bool:

@@ -80,6 +80,12 @@ class SandboxSpec:
     """The number of Connect workers, which run sample connectors. Existing workers are never removed."""
     is_combined: bool = False
     """Whether the first brokers also act as the KRaft controllers, in the same processes."""
+    broker_properties: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
+    """The server properties of brokers only, including combined nodes. They override `properties`."""
+    controller_properties: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
+    """The server properties of KRaft controllers only, including combined nodes. They override `properties`."""
+    release_version: str | None = None
+    """The release whose feature levels new KRaft storage is formatted with. None means the Kafka version's own."""
 
     @property
     def coordinators(self) -> int:

@@ -48,6 +48,10 @@ class Node:
     process: ProcessIdentity | None = None
     is_wanted: bool = False
     """Whether the node was started and not stopped since. If such a node has no process, it was killed."""
+    is_migrated: bool = False
+    """Whether this broker of a migrating ZooKeeper cluster already runs in KRaft mode."""
+    kafka_version: str | None = None
+    """The node's own Kafka version during a rolling upgrade, or None if it runs the sandbox's version."""
 
     @property
     def is_first(self) -> bool:
@@ -69,6 +73,11 @@ class SandboxState:
     is_formatted: bool = False
     owner: ProcessIdentity | None = None
     """The process that is responsible for stopping the sandbox, or None if it was left running on purpose."""
+    broker_properties: dict[str, str] = field(default_factory=dict)
+    controller_properties: dict[str, str] = field(default_factory=dict)
+    release_version: str | None = None
+    has_static_quorum: bool = False
+    """Whether the voters are listed in the config even if the Kafka version supports a dynamic quorum."""
 
     def nodes_with_role(self, role: Role) -> tuple[Node, ...]:
         """Return the nodes that have this role."""
@@ -84,6 +93,18 @@ class SandboxState:
     def is_migrating(self) -> bool:
         """Return whether this is a ZooKeeper cluster that is migrating to KRaft controllers."""
         return self.mode is SandboxMode.ZOOKEEPER and bool(self.nodes_with_role(Role.CONTROLLER))
+
+    def uses_kraft(self, node: Node) -> bool:
+        """Return whether a broker or controller runs in KRaft mode."""
+        return self.mode is SandboxMode.KRAFT or node.role is Role.CONTROLLER or node.is_migrated
+
+    def overrides(self, node: Node) -> dict[str, str]:
+        """Return the server properties that the user set for a broker or controller."""
+        return {
+            **self.properties,
+            **(self.controller_properties if node in self.voters else {}),
+            **(self.broker_properties if node.role is Role.BROKER else {}),
+        }
 
     def with_node(self, changed: Node) -> SandboxState:
         """Return a copy in which `changed` replaces the node with the same name."""
@@ -106,6 +127,9 @@ class SandboxState:
             kafka_version=self.kafka_version,
             connect_workers=len(self.nodes_with_role(Role.CONNECT)),
             is_combined=any(node.controller_port for node in self.nodes),
+            broker_properties=self.broker_properties,
+            controller_properties=self.controller_properties,
+            release_version=self.release_version,
         )
 
 
@@ -146,6 +170,10 @@ def _parse_state(raw: dict[str, Any]) -> SandboxState:
         properties=dict(raw["properties"]),
         is_formatted=raw["is_formatted"],
         owner=_parse_process(raw["owner"]),
+        broker_properties=dict(raw.get("broker_properties", {})),
+        controller_properties=dict(raw.get("controller_properties", {})),
+        release_version=raw.get("release_version"),
+        has_static_quorum=raw.get("has_static_quorum", False),
     )
 
 
@@ -162,6 +190,8 @@ def _parse_node(raw: dict[str, Any]) -> Node:
         directory_id=raw["directory_id"],
         process=_parse_process(raw["process"]),
         is_wanted=raw["is_wanted"],
+        is_migrated=raw.get("is_migrated", False),
+        kafka_version=raw.get("kafka_version"),
     )
 
 

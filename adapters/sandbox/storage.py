@@ -17,15 +17,13 @@ from typing import Final
 from ktui.adapters.sandbox.connect.worker_properties import worker_properties
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
-from ktui.adapters.sandbox.layout import config_file, node_data_dir
+from ktui.adapters.sandbox.layout import config_file, is_quorum_dynamic, node_data_dir
 from ktui.adapters.sandbox.properties import properties_text, server_properties, zookeeper_properties
-from ktui.adapters.sandbox.releases import has_dynamic_quorum
 from ktui.adapters.sandbox.security.secured_files import read_passwords
 from ktui.adapters.sandbox.spec import HOST, Role, SandboxMode
 from ktui.adapters.sandbox.state import Node, SandboxState
 
-_METADATA_DIR: Final = "__cluster_metadata-0"
-_BOOTSTRAP_FILE: Final = "bootstrap.checkpoint"
+_META_PROPERTIES: Final = "meta.properties"
 _FORMAT_TIMEOUT_S: Final = 120
 
 
@@ -55,19 +53,14 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
             (node_data_dir(data_dir, node) / "myid").write_text(f"{node.id}\n", encoding="ascii")
         return
     first, *others = state.voters
-    if has_dynamic_quorum(state.kafka_version):
-        _run_format(runtime, data_dir, state, first, (first, *others))
-        for node in others:
-            shutil.copytree(
-                node_data_dir(data_dir, first) / _METADATA_DIR, node_data_dir(data_dir, node) / _METADATA_DIR
-            )
-    else:
-        _run_format(runtime, data_dir, state, first, ())
-        for node in others:
-            shutil.copy(
-                node_data_dir(data_dir, first) / _BOOTSTRAP_FILE,
-                node_data_dir(data_dir, node) / _BOOTSTRAP_FILE,
-            )
+    _run_format(runtime, data_dir, state, first, (first, *others) if is_quorum_dynamic(state) else ())
+    for node in others:
+        shutil.copytree(
+            node_data_dir(data_dir, first),
+            node_data_dir(data_dir, node),
+            ignore=shutil.ignore_patterns(_META_PROPERTIES),
+            dirs_exist_ok=True,
+        )
     for node in {*others, *state.nodes_with_role(Role.BROKER)} - {first}:
         _write_meta_properties(data_dir, state, node)
 
@@ -77,7 +70,7 @@ def read_stored_cluster_id(data_dir: Path, state: SandboxState) -> str:
 
     Raises SandboxError if there is no ID, as is the case before the brokers have run.
     """
-    path = node_data_dir(data_dir, state.nodes_with_role(Role.BROKER)[0]) / "meta.properties"
+    path = node_data_dir(data_dir, state.nodes_with_role(Role.BROKER)[0]) / _META_PROPERTIES
     try:
         lines = path.read_text(encoding="ascii").splitlines()
         return next(line.partition("=")[2] for line in lines if line.startswith("cluster.id="))
@@ -108,6 +101,7 @@ def _run_format(
         f"--cluster-id={state.cluster_id}",
         f"--config={config_file(data_dir, node)}",
         *([f"--initial-controllers={initial}"] if voters else []),
+        *([f"--release-version={state.release_version}"] if state.release_version else []),
     ]
     try:
         result = subprocess.run(
@@ -133,5 +127,5 @@ def _write_meta_properties(data_dir: Path, state: SandboxState, node: Node) -> N
         "node.id": str(node.id),
         "directory.id": node.directory_id,
     }
-    path = node_data_dir(data_dir, node) / "meta.properties"
+    path = node_data_dir(data_dir, node) / _META_PROPERTIES
     path.write_text(properties_text(meta), encoding="ascii")

@@ -35,6 +35,9 @@ class SandboxOptions:
     traffic: bool | None = None
     with_connect: bool = False
     combined: bool = False
+    broker_properties: tuple[str, ...] = ()
+    controller_properties: tuple[str, ...] = ()
+    release_version: str | None = None
 
 
 def build_sandbox_spec(asked: SandboxOptions) -> SandboxSpec:
@@ -52,21 +55,22 @@ def build_sandbox_spec(asked: SandboxOptions) -> SandboxSpec:
     brokers = previous.brokers if previous and is_same_kind else DEFAULT_BROKERS
     controllers = previous.controllers if previous and is_same_kind else None
     security = previous.security if previous and is_same_kind else SandboxSecurity.PLAINTEXT
-    properties = (
-        previous.properties
-        if previous and is_same_kind and not asked.properties
-        else _parse_properties(asked.properties)
-    )
+    kept = previous if previous and is_same_kind else SandboxSpec(mode, data_dir)
     return SandboxSpec(
         mode,
         data_dir,
         brokers=asked.brokers or brokers,
         controllers=asked.controllers or controllers,
-        properties=properties,
+        properties=_parse_properties(asked.properties) or kept.properties,
         security=_parse_security(asked.security) if asked.security else security,
         kafka_version=version or (previous.kafka_version if previous and is_same_kind else None),
         connect_workers=int(asked.with_connect),
         is_combined=asked.combined or (previous is not None and is_same_kind and previous.is_combined),
+        broker_properties=_parse_properties(asked.broker_properties, "--broker-property")
+        or kept.broker_properties,
+        controller_properties=_parse_properties(asked.controller_properties, "--controller-property")
+        or kept.controller_properties,
+        release_version=asked.release_version,
     )
 
 
@@ -119,12 +123,12 @@ def _parse_security(name: str) -> SandboxSecurity:
     return next(security for security in SandboxSecurity if security.value.lower() == name)
 
 
-def _parse_properties(properties: tuple[str, ...]) -> dict[str, str]:
+def _parse_properties(properties: tuple[str, ...], option: str = "--property") -> dict[str, str]:
     """Parse `--property` values into a dict. Raises UsageError if one is not in the form `name=value`."""
     parsed = {}
     for text in properties:
         match = _PROPERTY.fullmatch(text)
         if match is None:
-            raise click.UsageError(f"--property {text}: expected name=value")
+            raise click.UsageError(f"{option} {text}: expected name=value")
         parsed[match[1]] = match[2].strip()
     return parsed

@@ -72,6 +72,22 @@ _OPTIONS: Final = (
         metavar="KEY=VALUE",
         help="Set a server property (repeatable).",
     ),
+    *(
+        click.option(
+            f"--{role}-property",
+            f"{role}_properties",
+            multiple=True,
+            metavar="KEY=VALUE",
+            help=f"Set a server property on the {role}s only (repeatable).",
+        )
+        for role in ("broker", "controller")
+    ),
+    click.option(
+        "--release-version",
+        metavar="VERSION",
+        help="Format new KRaft storage with the feature levels of this older release, as if an upgrade had not been "
+        "finalized.",
+    ),
     click.option(
         "--traffic/--no-traffic",
         default=None,
@@ -198,6 +214,20 @@ def fault(asked: SandboxOptions, action: str, node: str) -> None:
     print_change_result(f"{node} is {state}")
 
 
+@sandbox.command(cls=StrictCommand)
+@click.argument("version")
+@click.argument("nodes", metavar="[NODE]...", nargs=-1)
+@_sandbox_options
+def upgrade(asked: SandboxOptions, version: str, nodes: tuple[str, ...]) -> None:
+    """Restart the sandbox's nodes on another Kafka version.
+
+    Restarts the given nodes, or all controllers and brokers, one at a time. The data and the feature levels are
+    kept. An older version rolls the nodes back.
+    """
+    box = find_sandbox_with_node(asked, nodes[0] if nodes else "broker-1", print_progress)
+    print_change_result("\n".join(status_lines(box.upgrade(version, nodes))))
+
+
 def _hide_creation_options(*commands: click.Command) -> None:
     """Hide the options that only affect a new sandbox. They are still accepted, so that scripts can share them."""
     for_creation = {field.name for field in fields(SandboxOptions)} - {"mode", "data_dir"}
@@ -207,4 +237,4 @@ def _hide_creation_options(*commands: click.Command) -> None:
                 option.hidden = True
 
 
-_hide_creation_options(down, status, fault)
+_hide_creation_options(down, status, fault, upgrade)
