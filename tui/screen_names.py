@@ -24,6 +24,7 @@ class ScreenName(StrEnum):
     BROKER_SETTINGS = "broker-settings"
     LOG_LEVELS = "log-levels"
     MAY_STOP = "may-stop"
+    UPGRADE = "upgrade"
     GROUP = "group"
     WHY = "why"
     GROUP_HISTORY = "group-history"

@@ -77,6 +77,10 @@ class AdminClient(Protocol):
     def client(self) -> KafkaClient:
         """Return the client that operations use for their own requests."""
 
+    @property
+    def controller_client(self) -> KafkaClient:
+        """Return the client for reading from a KRaft controller directly, by its address."""
+
     async def identity(self) -> ClusterInfo:
         """Fetch the cluster's current ID, mode and active brokers. The result is never cached."""
 

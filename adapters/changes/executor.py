@@ -46,6 +46,7 @@ from ktui.adapters.common.errors import (
 from ktui.frozen import frozen
 
 _DELETED_TOPICS_DIRECTORY: Final = "deleted-topics"
+_DECIDED_BY_PLAN: Final = frozenset({GuardName.PERMISSION, GuardName.UPGRADE_BLOCKER})
 
 
 @frozen
@@ -177,7 +178,7 @@ class ChangeExecutor:
             command=format_ktui_command(operation.command_args(change), self._target),
             kafka_command=format_kafka_command(kafka_args, self._target) if kafka_args else None,
             confirmation=operation.confirmation(change),
-            refusals=(*objections, *missing),
+            refusals=(*objections, *missing, *draft.refusals),
             definitions=draft.definitions,
         )
 
@@ -268,8 +269,8 @@ class ChangeExecutor:
         objections = self._guard.refusals(
             _guarded_change(plan.change, identity.cluster_id, is_internal=is_internal)
         )
-        missing = [refusal for refusal in plan.refusals if refusal.guard is GuardName.PERMISSION]
-        for refusal in (*objections, *missing):
+        planned = [refusal for refusal in plan.refusals if refusal.guard in _DECIDED_BY_PLAN]
+        for refusal in (*objections, *planned):
             raise refusal.as_error()
         check_same_cluster(plan.cluster_id, identity.cluster_id)
         check_confirmation(

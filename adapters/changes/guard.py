@@ -32,6 +32,7 @@ class GuardName(StrEnum):
     INTERNAL = "internal"
     PROTECTED = "protected"
     PERMISSION = "no-permission"
+    UPGRADE_BLOCKER = "upgrade-blocker"
     NAME = "name-not-confirmed"
     NOT_HANGING = "not-hanging"
     SAVE = "definition-not-saved"

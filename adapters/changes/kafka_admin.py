@@ -74,14 +74,17 @@ class BrokerAdmin:
         pending_deletions: Callable[[], Awaitable[Collection[str] | None]] | None = None,
         known_size: Callable[[str], int | None] | None = None,
         guard: BlockingGuard | None = None,
+        controllers: LinkPool | None = None,
     ) -> None:
         """Create the client.
 
         `pending_deletions` returns the names in /admin/delete_topics, or None while ZooKeeper is unreadable.
         `known_size` returns the size of a topic's leader replicas from the feed. Without it, the leaders are
-        queried. `guard` is the pool's guard, which `confirm` notifies.
+        queried. `guard` is the pool's guard, which `confirm` notifies. `controllers` is the pool for KRaft
+        controllers, if they need other credentials.
         """
         self.client = KafkaClient(pool, timeout_s=timeout_s)
+        self.controller_client = KafkaClient(controllers or pool, timeout_s=timeout_s)
         self._timeout_s = timeout_s
         self._pending_deletions = pending_deletions
         self._known_size = known_size

@@ -52,6 +52,8 @@ class PlanDraft:
     impact: TopicImpact | None = None
     definitions: tuple[TopicDefinition, ...] = ()
     """The topic definitions to save before a deletion."""
+    refusals: tuple[GuardRefusal, ...] = ()
+    """The operation's own objections. Unlike an exception, they let the user see the rest of the plan."""
 
 
 @frozen

@@ -30,6 +30,7 @@ from ktui.adapters.changes.operations.edit_connector import EditConnectorOperati
 from ktui.adapters.changes.operations.elect_leaders import ElectLeadersOperation
 from ktui.adapters.changes.operations.elect_unclean import ElectUncleanOperation
 from ktui.adapters.changes.operations.fence_producer import FenceProducerOperation
+from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgradeOperation
 from ktui.adapters.changes.operations.pause_connector import PauseConnectorOperation
 from ktui.adapters.changes.operations.produce import ProduceOperation
 from ktui.adapters.changes.operations.reassign import ReassignOperation
@@ -64,6 +65,7 @@ OPERATIONS: Final[tuple[Operation[Any], ...]] = (
     ClearThrottleOperation(),
     UnregisterBrokerOperation(),
     SetLogLevelOperation(),
+    FinalizeUpgradeOperation(),
     ResetOffsetsOperation(),
     DeleteGroupOperation(),
     DeleteGroupsOperation(),

@@ -84,6 +84,7 @@ class LiveCluster(Generic[Maker]):
             known_size=self._known_size if self.knows_sizes else None,
             pending_deletions=None if self.zookeeper is None else self.zookeeper.pending_deletions,
             guard=self.pool.guard,
+            controllers=self.controllers,
         )
         return ChangeExecutor(
             admin,

@@ -61,6 +61,10 @@ class OpenCluster:
         return self._cluster.pool
 
     @property
+    def controllers(self) -> BrokerPool:
+        return self._cluster.controllers
+
+    @property
     def zookeeper(self) -> ZooKeeperSource | None:
         return self._cluster.zookeeper
 

@@ -27,6 +27,7 @@ from ktui.adapters.cluster.problems.notes import (
     check_mixed_versions,
     check_preferred_leaders,
     check_single_replica_topics,
+    check_unfinalized_upgrade,
 )
 from ktui.adapters.cluster.problems.partitions import check_unhealthy_partitions
 from ktui.adapters.cluster.problems.reassignments import check_stalled_reassignments
@@ -58,6 +59,7 @@ CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     check_internal_topics,
     check_leftover_throttles,
     check_mixed_versions,
+    check_unfinalized_upgrade,
     check_preferred_leaders,
 )
 MAX_NAMED_BROKERS: Final = 3

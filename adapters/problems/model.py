@@ -52,6 +52,7 @@ class ProblemKind(StrEnum):
     GROUP_OFF_BY_ONE = "group-off-by-one"
     ONE_COPY = "one-copy"
     VERSIONS_DIFFER = "versions-differ"
+    UPGRADE_NOT_FINALIZED = "upgrade-not-finalized"
     DELETION_WAITS = "deletion-waits"
     LEADERS_AWAY = "leaders-away"
 
@@ -167,6 +168,8 @@ class SuggestedAction(StrEnum):
     """Run `ktui partition reassignments --clear-throttle`."""
     ABORT = "abort"
     """Run `ktui transaction abort`."""
+    CHECK_UPGRADE = "check-upgrade"
+    """Run `ktui upgrade check`."""
     CHECK_LISTENERS = "check-listeners"
     """Fix `advertised.listeners`, or the route to those addresses."""
     ADD_BROKERS = "add-brokers"

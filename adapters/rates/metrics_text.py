@@ -91,15 +91,17 @@ def _total_or_sum(reported: float | None, topics: Mapping[str, float]) -> float 
 def parse_prometheus(lines: Iterable[str]) -> BrokerCounters:
     """Parse a broker's counters from Prometheus text. Counters that are not exported are None."""
     builder = _CountersBuilder()
-    for line in lines:
-        if line.startswith("#") or ("ytes" not in line and "dle" not in line):
-            continue
-        match = _LINE.match(line)
-        value = _parse_float(match[3]) if match else None
-        if match is None or value is None:
-            continue
-        _collect_sample(match[1], dict(_LABEL.findall(match[2] or "")), value, builder)
+    for name, labels, value in prometheus_samples(line for line in lines if "ytes" in line or "dle" in line):
+        _collect_sample(name, labels, value, builder)
     return builder.counters()
+
+
+def prometheus_samples(lines: Iterable[str]) -> Iterator[tuple[str, Mapping[str, str], float]]:
+    """Yield the name, labels and value of each sample, skipping comments and malformed lines."""
+    for line in lines:
+        match = _LINE.match(line)
+        if match is not None and (value := _parse_float(match[3])) is not None:
+            yield match[1], dict(_LABEL.findall(match[2] or "")), value
 
 
 def _collect_sample(name: str, labels: Mapping[str, str], value: float, builder: _CountersBuilder) -> None:

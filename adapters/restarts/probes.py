@@ -72,7 +72,7 @@ class StopProbes:
         `answering` are the brokers to query, and `visible` the topics that their Metadata responses named.
         """
         async with self._lock:
-            topics = await self._check_topics(answering, visible)
+            topics = await self.check_topics(answering, visible)
             if not uses_zookeeper(snapshot):
                 return ProbeResults(topics, unverified_blocks(MissingEvidence.ZOOKEEPER))
             if self._zookeeper is not None:
@@ -87,7 +87,7 @@ class StopProbes:
                 topics, await _check_topic_configs(link, _probed_topics(snapshot, visible)), is_migrating
             )
 
-    async def _check_topics(self, brokers: frozenset[int], visible: Collection[str]) -> Blocks:
+    async def check_topics(self, brokers: frozenset[int], visible: Collection[str]) -> Blocks:
         """Return a block if the brokers' log directories hold topics hidden from the principal, or cannot be listed."""
         if brokers <= self._listed and 0 <= time.time() - self._listed_at <= LISTING_MAX_AGE_S:
             return self._listing_result

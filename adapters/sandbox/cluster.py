@@ -213,12 +213,15 @@ class Sandbox:
         """
         with self._lock():
             state = self._require_migration()
-            save_state(self._data_dir, without_zookeeper(state))
+            finalized = without_zookeeper(state)
+            save_state(self._data_dir, finalized)
             try:
                 for controller in state.nodes_with_role(Role.CONTROLLER):
                     self._restart_node(controller.name)
             finally:
-                servers.stop_together(self._data_dir, state.nodes_with_role(Role.ZOOKEEPER))
+                servers.stop_together(
+                    self._data_dir, [node for node in state.nodes if node not in finalized.nodes]
+                )
             return self.status()
 
     def upgrade(self, version: str, names: Sequence[str] = ()) -> SandboxStatus:

@@ -108,8 +108,9 @@ def with_controller(state: SandboxState, cluster_id: str, port: int) -> SandboxS
 
 
 def without_zookeeper(state: SandboxState) -> SandboxState:
-    """Return the state of a migrating cluster as a KRaft cluster."""
-    nodes = tuple(node for node in state.nodes if node.role is not Role.ZOOKEEPER)
+    """Return the state of a migrating cluster as a KRaft cluster. ZooKeeper stays if a broker still uses it."""
+    is_used = not all(broker.is_migrated for broker in state.nodes_with_role(Role.BROKER))
+    nodes = tuple(node for node in state.nodes if is_used or node.role is not Role.ZOOKEEPER)
     return replace(state, mode=SandboxMode.KRAFT, nodes=nodes)
 
 

@@ -23,7 +23,7 @@ from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui.adapters.zookeeper.decode import DELETE_TOPICS
+from ktui.adapters.zookeeper.decode import DELETE_TOPICS, MIGRATION
 from ktui.adapters.zookeeper.feature_branch import FeatureBranch
 from ktui.adapters.zookeeper.members_follower import MembersFollower
 from ktui.adapters.zookeeper.reporter import SourceReporter, zookeeper_stamp
@@ -186,6 +186,13 @@ class ZooKeeperSource:
         if self._has_read and (reason := self._connection_failure_reason(self._session)) is not None:
             raise NoResponseError(reason)
         return await read_registrations(self._session)
+
+    async def migration_znode(self) -> bytes | None:
+        """Return the data of `/migration`, or None if it does not exist. Raises AdapterError if it is unreadable."""
+        await self.registrations()
+        assert self._session is not None
+        node = await self._session.get(MIGRATION)
+        return None if node is None else node.data
 
     async def pending_deletions(self) -> Collection[str] | None:
         """Return the topics that are marked for deletion, or None if they cannot be read."""

@@ -236,6 +236,7 @@ CHANGED: Final = [
     and operation.name
     not in {
         "delete-topics", "alter-configs", "cancel-reassignment", "clear-throttle", "unregister-broker",
+        "finalize-upgrade",
         "delete-group-offsets", "delete-acls", "delete-user", "delete-quota", "elect-leaders", "delete-groups",
         "elect-unclean", "set-log-level", "abort-transaction", "fence-producer",
     }

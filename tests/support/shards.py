@@ -48,6 +48,7 @@ SHARDS: Final = {
     "random-faults": integration("may_stop_under_random_faults"),
     "watch": integration("watch_*"),
     "sandbox": integration("first_run manners sandbox* twelve_jobs"),
+    "upgrade": integration("upgrade*"),
     "versions": integration("versions"),
     "compatible": integration("kfake"),
     "soak": integration("busy_cluster record_long"),

@@ -130,6 +130,17 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui broker log-level 1 kafka.server.ReplicaManager DEBUG --for 10m -p dev",
     ),
     "broker unregister": ("ktui broker unregister 4 -p dev",),
+    "upgrade check": (
+        "ktui upgrade check -p prod",
+        "# Before and during a migration from ZooKeeper",
+        "ktui upgrade check --to 3.9 -b broker1:9092 -z zk1:2181",
+    ),
+    "upgrade features": ("ktui upgrade features -p prod",),
+    "upgrade finalize": (
+        "# Show the plan, and whether it can be undone",
+        "ktui upgrade finalize --release-version 4.4 -p dev",
+        "ktui upgrade finalize --release-version 4.4 --execute -p dev",
+    ),
     "config get": (
         "ktui config get --topic orders -p prod",
         "ktui config get log.retention.hours --broker 1 -p prod",
@@ -241,6 +252,11 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui sandbox down --delete",
     ),
     "sandbox status": ("ktui sandbox status --json",),
+    "sandbox upgrade": (
+        "ktui sandbox upgrade 4.4",
+        "# Roll one node back",
+        "ktui sandbox upgrade 3.9 broker-2",
+    ),
     "sandbox fault": (
         "ktui sandbox fault kill broker-2",
         "ktui sandbox fault restart broker-2",

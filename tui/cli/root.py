@@ -52,6 +52,7 @@ _SECTIONS: Final = {
         "partition": ("partitions.commands", "Reassign partitions and elect leaders"),
         "transaction": ("transactions.commands", "Find and abort hanging transactions, and fence producers"),
         "broker": ("brokers.commands", "Check if brokers are safe to stop, and set log levels"),
+        "upgrade": ("upgrades.commands", "Check a migration to KRaft or an upgrade, and finalize features"),
         "config": ("settings.commands", "Get, set and delete topic and broker configs"),
         "connector": ("connectors.commands", "Manage Kafka Connect connectors"),
         "schema": ("schemas.commands", "Manage Schema Registry subjects and compatibility"),

@@ -169,6 +169,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.CERTIFICATE_ENDS: lambda problem: _certificate_title(problem),
     ProblemKind.ONE_COPY: _topic_title("has only one replica", "more topics have only one replica"),
     ProblemKind.VERSIONS_DIFFER: lambda problem: "broker versions differ",
+    ProblemKind.UPGRADE_NOT_FINALIZED: lambda problem: "upgrade is not finalized",
     ProblemKind.DELETION_WAITS: _topic_title("is pending deletion", "more topics are pending deletion"),
     ProblemKind.LEADERS_AWAY: lambda problem: f"{counted(problem.effect.count or 1, 'non-preferred leader')}",
 }
@@ -278,6 +279,8 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep("remove throttle", "clear-throttle")
         case SuggestedAction.ABORT:
             return NextStep("abort", "abort-transaction")
+        case SuggestedAction.CHECK_UPGRADE:
+            return NextStep("check upgrade", "open")
         case SuggestedAction.ADD_BROKERS:
             return NextStep("add brokers or lower the RF")
         case SuggestedAction.CHECK_LISTENERS:
@@ -359,5 +362,7 @@ def _cli_arguments(problem: Problem) -> Sequence[str]:
             return ("transaction", "abort", Positional(about.topic), *where)
         case SuggestedAction.LOOK if problem.kind in TRANSACTION_KINDS:
             return ("transaction", "list", *(() if about.topic is None else ("--topic", about.topic)))
+        case SuggestedAction.CHECK_UPGRADE:
+            return ("upgrade", "check")
         case _:
             return ()

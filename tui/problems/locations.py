@@ -19,6 +19,7 @@ _BY_KIND: Final[Mapping[ProblemKind, ScreenName]] = {
     ProblemKind.CERTIFICATE_ENDS: ScreenName.BROKERS,
     ProblemKind.INTERNAL_TOPIC_MISSING: ScreenName.BROKERS,
     ProblemKind.VERSIONS_DIFFER: ScreenName.BROKERS,
+    ProblemKind.UPGRADE_NOT_FINALIZED: ScreenName.UPGRADE,
 }
 
 

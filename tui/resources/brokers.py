@@ -71,7 +71,9 @@ def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view brokers, the quorum and broker configs."""
     from ktui.tui.actions.required_permissions import (
         CONFIGS_OF_CLUSTER,
+        CONFIGS_OF_TOPIC,
         DESCRIBE_CLUSTER,
+        DESCRIBE_TOPIC,
         SCREEN_NAMES_PERMISSION,
         DataAccess,
     )
@@ -81,6 +83,10 @@ def _read_access() -> tuple[DataAccess, ...]:
              without="no permission is required"),
         DataAccess("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
              ("status", "broker safe-to-stop"), without="shown as unknown, with the reason"),
+        DataAccess("readiness for an upgrade", (DESCRIBE_CLUSTER, CONFIGS_OF_CLUSTER, DESCRIBE_TOPIC, CONFIGS_OF_TOPIC),
+             "upgrade", ("upgrade check",), without="the affected checks are reported as unknown"),
+        DataAccess("feature levels", (DESCRIBE_CLUSTER,), "", ("upgrade features",),
+             without="only the brokers and any statically configured controllers are listed"),
         DataAccess("broker configs", (CONFIGS_OF_CLUSTER,), "broker-settings", ("config get --broker",),
              without=SCREEN_NAMES_PERMISSION),
     )  # fmt: skip
@@ -117,6 +123,10 @@ RESOURCE_TYPE: Final = ResourceType(
                word="safe-to-stop", argument=NODES, in_replay=False, under="brokers", leads=_safe_to_stop_location,
                keywords="rolling restart, rolling upgrade, restart broker, stop broker, shutdown, shut down, reboot, "
                "maintenance, upgrade, patch, bounce, roll, ok to stop"),
+        Screen("upgrade", "upgrade.view.UpgradeView", "", "check readiness for KRaft or a new release",
+               ("brokers", "topics", "upgrade"), argument=Argument("[VERSION]"), in_replay=False, under="brokers",
+               keywords="upgrade check, migrate to kraft, kraft migration, zookeeper migration, kafka 4, finalize, "
+               "metadata.version, feature levels, inter.broker.protocol.version"),
         Screen("broker-settings", "brokers.settings_view.BrokerSettingsView", "", "", ("broker-settings",),
                short="configs", under="brokers"),
     ),

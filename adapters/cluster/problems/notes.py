@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from functools import lru_cache, partial
 from itertools import chain, islice
@@ -9,7 +10,7 @@ from typing import Final
 from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster.deletions import find_deletion_blockers
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import Column, column, joined_columns
 from ktui.adapters.cluster.problems.brokers import DOWN_BROKER_KINDS, down_broker_keys
 from ktui.adapters.cluster.problems.partitions import MAX_LISTED_TOPICS
@@ -26,6 +27,7 @@ from ktui.adapters.problems.model import (
     problem_key,
 )
 
+_RELEASE: Final = re.compile(r"(\d+)\.(\d+)")
 _note: Final = partial(Problem, severity=Severity.NOTE)
 _single_replica_cache: Final[WeakKeyDictionary[TopicChunk, tuple[str, ...]]] = WeakKeyDictionary()
 
@@ -100,6 +102,27 @@ def check_mixed_versions(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             f"{version} on {', '.join(map(str, ids))}" for version, ids in sorted(by_version.items())
         )
         yield _note(ProblemKind.VERSIONS_DIFFER, ProblemSubject(), reason="; ".join(descriptions))
+
+
+def check_unfinalized_upgrade(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a note if every broker of a KRaft cluster runs a newer release than its `metadata.version`."""
+    finalized = _parse_release(snapshot.metadata_version)
+    running = [_parse_release(broker.version) for broker in snapshot.brokers]
+    known = [release for release in running if release is not None]
+    if snapshot.mode is Mode.KRAFT and finalized and known and known == running and finalized < min(known):
+        major, minor = min(known)
+        yield _note(
+            ProblemKind.UPGRADE_NOT_FINALIZED,
+            ProblemSubject(),
+            next=SuggestedAction.CHECK_UPGRADE,
+            reason=f"the brokers run Kafka {major}.{minor}, but metadata.version is {snapshot.metadata_version}",
+        )
+
+
+def _parse_release(text: str | None) -> tuple[int, int] | None:
+    """Return the release at the start of a text such as `4.0-IV3` or `3.3-3.4`, or None if there is none."""
+    match = _RELEASE.match(text or "")
+    return None if match is None else (int(match[1]), int(match[2]))
 
 
 def check_blocked_deletions(

@@ -10,8 +10,9 @@ import http.client
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Callable
 from functools import partial
-from typing import Final
+from typing import Final, TypeVar
 from urllib.parse import urlsplit
 
 from ktui.adapters.common.daemon_thread import start
@@ -24,6 +25,8 @@ from ktui.adapters.rates.metrics_text import jolokia_request, parse_jolokia, par
 from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.tunnels.web import NoRedirects, create_opener
+
+T = TypeVar("T")
 
 TIMEOUT_S: Final = 4.0
 MAX_RESPONSE_BYTES: Final = 30_000_000
@@ -68,6 +71,23 @@ class MetricsEndpoint:
         if not self._in_flight.done():
             raise NoResponseError(f"{self._url}: no response within {timeout_s:g} s")
         outcome, self._in_flight = self._in_flight.result(), None
+        return self._unwrap(outcome)
+
+    async def fetch_parsed(self, jolokia_body: bytes, parse: Callable[[str], T]) -> T:
+        """Return other metrics than the counters, parsed in a thread. Raises NoResponseError like `fetch`."""
+        request = partial(_request_text, self._url, self._via, self._address.login, jolokia_body)
+        reading = start(lambda: parse(self._authenticated(request)), f"metrics of {self._url}")
+        await asyncio.wait([reading], timeout=TIMEOUT_S)
+        if not reading.done():
+            raise NoResponseError(f"{self._url}: no response within {TIMEOUT_S:g} s")
+        return self._unwrap(reading.result())
+
+    def _authenticated(self, request: Callable[[], T]) -> T:
+        """Run a request, through the login gate if the URL has credentials."""
+        return request() if self._address.login is None else login_gate_for(self._address).run(request)
+
+    def _unwrap(self, outcome: T | Exception) -> T:
+        """Return a thread's result, or raise its exception as an AdapterError."""
         if isinstance(outcome, AdapterError):
             raise outcome
         if isinstance(outcome, Exception):
@@ -78,8 +98,7 @@ class MetricsEndpoint:
         """Fetch the counters and record when they were read. Runs in a worker thread."""
         requested_at = time.monotonic()
         request = partial(_request_counters, self._url, self._via, self._address.login)
-        has_credentials = self._address.login is not None
-        counters = login_gate_for(self._address).run(request) if has_credentials else request()
+        counters = self._authenticated(request)
         self.read_at = (requested_at + time.monotonic()) / 2
         return counters
 
@@ -89,18 +108,34 @@ def _request_counters(url: str, via: Tunnel | None, credentials: Secret | None) 
 
     Raises ProtocolError if the response is too large, malformed or has no relevant metrics.
     """
-    is_jolokia = "/jolokia" in urlsplit(url).path
+    text = _request_text(url, via, credentials, jolokia_request())
+    try:
+        counters = parse_jolokia(text) if _is_jolokia(url) else parse_prometheus(text.splitlines())
+    except ValueError as error:
+        raise ProtocolError(f"{url}: {error}") from error
+    if counters == BrokerCounters():
+        raise ProtocolError(f"{url}: found no metrics for bytes in, bytes out or request handler idle time")
+    return counters
+
+
+def _is_jolokia(url: str) -> bool:
+    return "/jolokia" in urlsplit(url).path
+
+
+def _request_text(url: str, via: Tunnel | None, credentials: Secret | None, jolokia_body: bytes) -> str:
+    """Send a blocking HTTP request and return the response's text. Raises ProtocolError if it is too large."""
+    is_jolokia = _is_jolokia(url)
     request = urllib.request.Request(
         url, headers={"Accept": "application/json" if is_jolokia else "text/plain"}
     )
     if credentials is not None:
         request.add_unredirected_header("Authorization", f"Basic {credentials.reveal()}")
     if is_jolokia:
-        request.data = jolokia_request()
+        request.data = jolokia_body
         request.add_header("Content-Type", "application/json")
     try:
         with create_opener(via, NoRedirects).open(request, timeout=TIMEOUT_S) as response:
-            data = response.read(MAX_RESPONSE_BYTES + 1)
+            data: bytes = response.read(MAX_RESPONSE_BYTES + 1)
     except urllib.error.HTTPError as error:
         with error:
             make_error = partial(NoResponseError, f"{url}: HTTP {error.code} {error.reason}")
@@ -109,14 +144,7 @@ def _request_counters(url: str, via: Tunnel | None, credentials: Secret | None) 
         raise make_error() from None
     if len(data) > MAX_RESPONSE_BYTES:
         raise ProtocolError(f"{url}: the response is larger than {MAX_RESPONSE_BYTES // 1_000_000} MB")
-    text = data.decode(errors="replace")
-    try:
-        counters = parse_jolokia(text) if is_jolokia else parse_prometheus(text.splitlines())
-    except ValueError as error:
-        raise ProtocolError(f"{url}: {error}") from error
-    if counters == BrokerCounters():
-        raise ProtocolError(f"{url}: found no metrics for bytes in, bytes out or request handler idle time")
-    return counters
+    return data.decode(errors="replace")
 
 
 def _failure_reason(error: Exception) -> str:

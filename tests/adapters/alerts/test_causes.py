@@ -53,6 +53,7 @@ def test_every_kind_has_a_hold_or_is_only_a_note() -> None:
     notes = {
         ProblemKind.ONE_COPY,
         ProblemKind.VERSIONS_DIFFER,
+        ProblemKind.UPGRADE_NOT_FINALIZED,
         ProblemKind.DELETION_WAITS,
         ProblemKind.LEADERS_AWAY,
     }

@@ -30,6 +30,7 @@ from ktui.adapters.changes.operations.edit_connector import EditConnector
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.elect_unclean import ElectUnclean
 from ktui.adapters.changes.operations.fence_producer import FenceProducer
+from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
 from ktui.adapters.changes.operations.pause_connector import PauseConnector
 from ktui.adapters.changes.operations.produce import Produce
 from ktui.adapters.changes.operations.reassign import Reassign
@@ -54,6 +55,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.changes.little_features import LittleFeatures
 from tests.adapters.changes.little_groups import READ, with_groups
 from tests.adapters.changes.little_incidents import LittleLoggers, with_offline_orders
 from tests.adapters.changes.little_letters import DLQ, with_letters
@@ -108,6 +110,10 @@ def _quotas(admin: FakeAdmin) -> None:
 
 def _letters(admin: FakeAdmin) -> None:
     with_letters(admin)
+
+
+def _features(admin: FakeAdmin) -> None:
+    LittleFeatures(admin)
 
 
 def _users(admin: FakeAdmin) -> None:
@@ -193,6 +199,7 @@ EXAMPLES: dict[str, Example] = {
     "set-user": Example(SetUser("bob", password=Secret(NEW)), _users),
     "delete-user": Example(DeleteUser("ann"), _users),
     "unregister-broker": Example(UnregisterBroker(9), modes=(Mode.KRAFT,)),
+    "finalize-upgrade": Example(FinalizeUpgrade("4.4"), _features, modes=(Mode.KRAFT,)),
     "restart-connector": Example(RestartConnector(CONNECT, "to-s3"), _connector("FAILED")),
     "pause-connector": Example(PauseConnector(CONNECT, "to-s3"), _connector("RUNNING")),
     "resume-connector": Example(ResumeConnector(CONNECT, "to-s3"), _connector("PAUSED")),

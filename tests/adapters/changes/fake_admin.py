@@ -103,6 +103,10 @@ class FakeAdmin:
     def client(self) -> KafkaClient:
         return _FakeClient(self)
 
+    @property
+    def controller_client(self) -> KafkaClient:
+        return self.client
+
     async def identity(self) -> ClusterInfo:
         return ClusterInfo(self.cluster_id, self.mode, self.brokers, "broker 1 (one:9092)")
 

@@ -20,10 +20,10 @@ from tests.tools import manual
 from tests.tui.cli.test_root import ktui
 
 VERBS = frozenset({
-    "Cancel", "Check", "Compare", "Consume", "Create", "Delete", "Diagnose", "Elect", "Export", "Get", "Group",
-    "Increase", "Inject", "Inspect", "List", "Manage", "Monitor", "Pause", "Print", "Produce", "Reassign", "Record",
-    "Register", "Remove", "Replay", "Reset", "Restart", "Resume", "Run", "Send", "Serve", "Set", "Show", "Start",
-    "Stop", "Stream", "Unregister", "Update", "Validate", "Abort", "Find",
+    "Cancel", "Check", "Compare", "Consume", "Create", "Delete", "Diagnose", "Elect", "Export", "Finalize", "Get",
+    "Group", "Increase", "Inject", "Inspect", "List", "Manage", "Monitor", "Pause", "Print", "Produce", "Reassign",
+    "Record", "Register", "Remove", "Replay", "Reset", "Restart", "Resume", "Run", "Send", "Serve", "Set", "Show",
+    "Start", "Stop", "Stream", "Unregister", "Update", "Validate", "Abort", "Find",
 })  # fmt: skip
 REPLACED_FIELDS: dict[str, dict[str, Any]] = {
     "group reset": {"group": "billing"},

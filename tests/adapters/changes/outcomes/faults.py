@@ -51,6 +51,7 @@ _STATE: Final = (
     "brokers",
     "moving",
     "registered",
+    "finalized",
     "cut",
     "offsets",
     "rules",

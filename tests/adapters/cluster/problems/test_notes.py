@@ -83,3 +83,22 @@ def test_leaders_that_are_elsewhere_can_be_given_back_once_all_brokers_are_there
     (away,) = notes(kraft([topic("a", rows)]))
     assert (away.next, problem_title(away)) == (SuggestedAction.ELECT, "1 non-preferred leader")
     assert notes(without_broker_2(small())) == ()
+
+
+@pytest.mark.parametrize(
+    ("finalized", "releases", "is_noted"),
+    [
+        ("4.0-IV3", ("4.4", "4.4"), True),
+        ("4.4-IV0", ("4.4", "4.4"), False),
+        ("4.0-IV3", ("4.4", "4.0"), False),
+        ("4.0-IV3", ("4.4", None), False),
+        ("3.3-IV3", ("3.3-3.4", "3.3-3.4"), False),
+    ],
+)
+def test_an_unfinalized_upgrade_is_a_note(
+    finalized: str, releases: tuple[str | None, ...], is_noted: bool
+) -> None:
+    brokers = tuple(broker(number, version=release) for number, release in enumerate(releases, 1))
+    found = notes(kraft([], brokers=brokers, metadata_version=finalized))
+    steps = [shell_step(note) for note in found if note.kind is ProblemKind.UPGRADE_NOT_FINALIZED]
+    assert steps == ["ktui upgrade check"] * is_noted

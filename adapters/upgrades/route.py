@@ -1,0 +1,83 @@
+"""The steps that lead from a cluster's current state to a target release."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from enum import StrEnum
+from typing import Final
+
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.upgrades.facts import UpgradeFacts
+from ktui.adapters.upgrades.levels import BRIDGE, LEVELS, Release, pending_updates
+
+
+class Step(StrEnum):
+    """A step of a migration or an upgrade, in order."""
+
+    UPGRADE_TO_BRIDGE = "upgrade-to-3.9"
+    START_MIGRATION = "start-migration"
+    COPY_METADATA = "copy-metadata"
+    MIGRATE_BROKERS = "migrate-brokers"
+    FINALIZE_MIGRATION = "finalize-migration"
+    UPGRADE_NODES = "upgrade-nodes"
+    FINALIZE_FEATURES = "finalize-features"
+
+
+_INSTRUCTIONS: Final[Mapping[Step, str]] = {
+    Step.UPGRADE_TO_BRIDGE: f"Upgrade each broker to Kafka {BRIDGE}, still in ZooKeeper mode",
+    Step.START_MIGRATION: "Start the KRaft controllers, then restart each broker, all with "
+    "zookeeper.metadata.migration.enable=true",
+    Step.COPY_METADATA: "Wait until the controller has copied the metadata from ZooKeeper",
+    Step.MIGRATE_BROKERS: "Restart each broker in KRaft mode",
+    Step.FINALIZE_MIGRATION: "Finalize the migration: restart each controller without its ZooKeeper settings",
+    Step.UPGRADE_NODES: "Restart each controller and broker on Kafka {target}",
+    Step.FINALIZE_FEATURES: "Finalize the feature levels: ktui upgrade finalize --release-version {target}",
+}
+
+
+def instruction(step: Step, target: Release) -> str:
+    """Return what the user does in a step."""
+    return _INSTRUCTIONS[step].format(target=target)
+
+
+def remaining_steps(facts: UpgradeFacts, target: Release) -> tuple[Step, ...]:
+    """Return the steps to a known release, starting with the current one. The route always ends in KRaft mode."""
+    steps = list(_migration_steps(facts))
+    release, finalized = facts.oldest_release, facts.finalized
+    if Step.UPGRADE_TO_BRIDGE in steps:
+        release = BRIDGE
+    if facts.zookeeper_brokers and not finalized:
+        finalized = {METADATA_VERSION: LEVELS.get(release, 0)}
+    if release < target:
+        steps.append(Step.UPGRADE_NODES)
+    if pending_updates(finalized, target):
+        steps.append(Step.FINALIZE_FEATURES)
+    return tuple(steps)
+
+
+def has_migration_started(facts: UpgradeFacts) -> bool:
+    """Return whether any broker is configured for the migration or already runs in KRaft mode."""
+    waiting = [broker for broker in facts.zookeeper_brokers if not broker.versions.is_migrating]
+    return len(waiting) < len(facts.brokers)
+
+
+def is_metadata_copied(facts: UpgradeFacts) -> bool:
+    """Return whether the copy is known to be complete. No broker can start in KRaft mode before that."""
+    migration = facts.snapshot.migration
+    has_offset = migration is not None and migration.copied_offset is not None
+    return has_offset or len(facts.zookeeper_brokers) < len(facts.brokers)
+
+
+def _migration_steps(facts: UpgradeFacts) -> Iterator[Step]:
+    """Yield the remaining steps of the migration to KRaft."""
+    brokers = facts.zookeeper_brokers
+    if not is_metadata_copied(facts):
+        if not has_migration_started(facts) and any(broker.release < BRIDGE for broker in brokers):
+            yield Step.UPGRADE_TO_BRIDGE
+        if not all(broker.versions.is_migrating for broker in brokers):
+            yield Step.START_MIGRATION
+        yield Step.COPY_METADATA
+    if brokers:
+        yield Step.MIGRATE_BROKERS
+    if brokers or any(controller.versions.is_migrating for controller in facts.controllers):
+        yield Step.FINALIZE_MIGRATION

@@ -1,0 +1,71 @@
+"""The refusals of `upgrade finalize`. `outcomes/` covers lost responses."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_features import LittleFeatures
+
+
+@pytest.fixture
+def cluster() -> LittleFeatures:
+    return LittleFeatures(FakeAdmin())
+
+
+@pytest.fixture
+def executor(cluster: LittleFeatures, tmp_path: Path) -> ChangeExecutor:
+    return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("release", "undo"), [("4.2", "This can be undone"), ("4.3", "This cannot be undone")]
+)
+async def test_planning_only_validates(
+    cluster: LittleFeatures, executor: ChangeExecutor, release: str, undo: str
+) -> None:
+    assert (await executor.plan(FinalizeUpgrade(release))).undo.startswith(undo)
+    assert [sent.validate_only for api, sent in cluster.admin.link.sent if api is ApiKey.UPDATE_FEATURES] == [
+        True
+    ]
+
+
+async def test_a_blocker_that_appears_after_planning_stops_it(
+    cluster: LittleFeatures, executor: ChangeExecutor
+) -> None:
+    plan = await executor.plan(FinalizeUpgrade("4.4"))
+    cluster.fenced.add(9)
+    with pytest.raises(GuardError, match="broker 9 is down"):
+        await executor.apply(plan, typed="4.4")
+    assert not cluster.admin.link.changes
+
+
+async def test_a_plan_that_was_never_validated_stays_refused(
+    cluster: LittleFeatures, executor: ChangeExecutor
+) -> None:
+    cluster.admin.dead.add(2)
+    plan = await executor.plan(FinalizeUpgrade("4.4"))
+    cluster.admin.dead.clear()
+    with pytest.raises(GuardError, match="did not respond: broker 2"):
+        await executor.apply(plan, typed="4.4")
+    assert not cluster.admin.link.changes
+
+
+async def test_the_controllers_objection_is_passed_on(
+    cluster: LittleFeatures, executor: ChangeExecutor
+) -> None:
+    cluster.errors[ApiKey.UPDATE_FEATURES] = (95, "Controller 7 only supports versions 1-21")
+    with pytest.raises(RequestError, match="Controller 7 only supports"):
+        await executor.plan(FinalizeUpgrade("4.4"))
+
+
+async def test_an_unknown_release_is_refused(executor: ChangeExecutor) -> None:
+    with pytest.raises(ConfigError, match="newer than this version of ktui"):
+        await executor.plan(FinalizeUpgrade("4.5"))

@@ -1,0 +1,65 @@
+"""The state and configs of a sandbox that is migrated or upgraded. No server is started."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.layout import with_controller, with_node_version, without_zookeeper
+from ktui.adapters.sandbox.properties import server_properties
+from ktui.adapters.sandbox.spec import SandboxMode
+from ktui.adapters.sandbox.state import SandboxState, load_state, save_state
+from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
+from tests.adapters.sandbox.test_properties import FOLDER, read, state_of
+
+
+def values(state: SandboxState, key: str) -> list[str | None]:
+    nodes = [node for node in state.nodes if node.role != "zookeeper"]
+    return [read(server_properties(FOLDER, state, node)).get(key) for node in nodes]
+
+
+def test_each_role_has_its_own_properties_and_keeps_them(tmp_path: Path) -> None:
+    roles = {
+        "properties": {"a": "all"},
+        "broker_properties": {"a": "broker"},
+        "controller_properties": {"b": "1"},
+    }
+    state = state_of(SandboxMode.KRAFT, brokers=1, controllers=1, release_version="4.0", **roles)
+    assert (values(state, "a"), values(state, "b")) == (["broker", "all"], [None, "1"])
+    save_state(tmp_path, state)
+    assert load_state(tmp_path) == state
+    assert build_sandbox_spec(SandboxOptions(data_dir=tmp_path)).broker_properties == {"a": "broker"}
+
+
+@pytest.mark.parametrize(
+    ("mode", "release"),
+    [
+        (SandboxMode.KRAFT, "4.5"),
+        (SandboxMode.KRAFT, "3.2"),
+        (SandboxMode.KRAFT, "x"),
+        (SandboxMode.ZOOKEEPER, "3.6"),
+    ],
+)
+def test_an_impossible_release_version_is_refused(mode: SandboxMode, release: str) -> None:
+    with pytest.raises(SandboxError, match="--release-version"):
+        state_of(mode, release_version=release)
+
+
+def test_the_version_changes_with_the_last_node_and_the_quorum_stays_static() -> None:
+    state = state_of(SandboxMode.KRAFT, brokers=1, controllers=1, kafka_version="3.6")
+    state = with_node_version(state, state.nodes[0], "4.4.0")
+    assert state.kafka_version == "3.6.2"
+    state = with_node_version(state, state.nodes[1], "4.4.0")
+    assert (state.kafka_version, {node.kafka_version for node in state.nodes}) == ("4.4.0", {None})
+    assert all(values(state, "controller.quorum.voters"))
+
+
+def test_zookeeper_goes_away_with_the_migration() -> None:
+    state = with_controller(state_of(SandboxMode.ZOOKEEPER, brokers=1), "id", 1)
+    state = state.with_node(replace(state.nodes[0], is_migrated=True))
+    assert values(state, "zookeeper.metadata.migration.enable") == [None, "true"]
+    assert values(without_zookeeper(state), "zookeeper.connect") == [None, None]
+    assert [node.name for node in without_zookeeper(state).nodes] == ["broker-1", "controller-101"]

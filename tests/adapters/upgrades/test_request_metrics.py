@@ -1,0 +1,42 @@
+"""Request versions in Prometheus and Jolokia responses."""
+
+from __future__ import annotations
+
+import json
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from threading import Thread
+
+from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
+from ktui.adapters.upgrades.request_metrics import JOLOKIA_REQUEST, parse_request_metrics
+
+
+def test_prometheus_samples_count_only_if_they_have_a_version_and_were_served() -> None:
+    text = """\
+kafka_network_requestmetrics_requests_total{request="Produce",version="2"} 5.0
+kafka_network_requestmetrics_requests_total{request="Fetch",version="1"} 0.0
+kafka_network_requestmetrics_requests_total{request="Metadata"} 9.0
+kafka_network_RequestMetrics_Count{request="Fetch",version="3",clientSoftwareName="old",clientSoftwareVersion="1"} 1
+"""
+    assert parse_request_metrics(text) == {("Produce", 2, None), ("Fetch", 3, "old 1")}
+
+
+class Jolokia(BaseHTTPRequestHandler):
+    """Serves one MBean for `RequestsPerSec`, and an error for anything else."""
+
+    def do_POST(self) -> None:
+        mbean = "kafka.network:name=RequestsPerSec,request=Produce,type=RequestMetrics,version=2"
+        reads = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        results = [
+            {"value": {mbean: {"Count": 5}}} if "name=RequestsPerSec" in read["mbean"] else {"status": 404}
+            for read in reads
+        ]
+        self.send_response_only(200)
+        self.end_headers()
+        self.wfile.write(json.dumps(results).encode())
+
+
+async def test_jolokia_is_queried_for_the_request_mbeans() -> None:
+    with HTTPServer(("127.0.0.1", 0), Jolokia) as server:
+        Thread(target=server.handle_request, daemon=True).start()
+        endpoint = MetricsEndpoint(f"http://127.0.0.1:{server.server_port}/jolokia")
+        assert await endpoint.fetch_parsed(JOLOKIA_REQUEST, parse_request_metrics) == {("Produce", 2, None)}

@@ -1,0 +1,170 @@
+"""The route and the rules, judged on made-up facts."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Migration
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.upgrades.facts import ClientRequests, Evidence, UpgradeFacts
+from ktui.adapters.upgrades.rules import RULES
+from tests.adapters.upgrades.builders import configs, facts, node, report
+from tests.tui.builders import topic
+
+ORDERS = replace(topic("orders"), id=bytes(16))
+MIN_ISR_2 = {"min.insync.replicas": "2"}
+JWKS = {"listener.name.a.sasl.oauthbearer.jwks.endpoint.url": "https://user:secret@idp/keys"}
+COPIED = ClusterSnapshot(migration=Migration(101, 1, 500, 0.0))
+BROKER_2_DOWN = ClusterSnapshot(
+    brokers=(Broker(2, None, None, None, BrokerState.MISSING),), topics=TopicMap.of([ORDERS])
+)
+
+
+def zookeeper(settings: Mapping[str, str | None] | None = None, **others: Any) -> UpgradeFacts:
+    source = others.pop("source", ConfigSource.STATIC)
+    return facts(node(1, "3.9", settings, level=None, source=source), **{"reads_zookeeper": True, **others})
+
+
+def kraft(settings: Mapping[str, str | None] | None = None, **others: Any) -> UpgradeFacts:
+    return facts(node(1, "3.9", settings), node(101), **others)
+
+
+def with_topic_config(key: str, value: str) -> UpgradeFacts:
+    return zookeeper(topic_configs={"orders": configs({key: value}, ConfigSource.TOPIC)})
+
+
+MIGRATING = node(1, level=None, is_migrating=True)
+BREACHES = {
+    "zookeeper-release": facts(node(1, "3.6", level=None)),
+    "protocol-version": zookeeper({"inter.broker.protocol.version": "3.5"}),
+    "dead-broker": zookeeper(snapshot=BROKER_2_DOWN),
+    "generated-broker-id": zookeeper({"broker.id": "-1"}),
+    "failed-log-dir": zookeeper(failed_log_dirs={1: ("/b",)}),
+    "multiple-log-dirs": facts(node(1, "3.9", {"log.dirs": "/a,/b"}, level=None), node(101, level=14)),
+    "node-id-reused": zookeeper(voters=frozenset({1})),
+    "controller-not-migrating": facts(MIGRATING, node(101)),
+    "migration-znode": zookeeper(migration_znode=b""),
+    "topic-without-id": zookeeper(snapshot=ClusterSnapshot(topics=TopicMap.of([replace(ORDERS, id=None)]))),
+    "control-plane-listener": zookeeper({"control.plane.listener.name": "A"}),
+    "dynamic-advertised-listeners": zookeeper(
+        {"advertised.listeners": "A://a:1"}, source=ConfigSource.BROKER
+    ),
+    "oversized-config": with_topic_config("leader.replication.throttled.replicas", "0:1," * 9_000),
+    "do-not-finalize": facts(MIGRATING),
+    "pending-deletion": zookeeper(
+        snapshot=ClusterSnapshot(topics=TopicMap.of([replace(ORDERS, is_deleting=True)]))
+    ),
+    "dynamic-password": zookeeper({"ssl.key.password": None}, source=ConfigSource.BROKER),
+    "authorizer": zookeeper({"authorizer.class.name": "kafka.security.authorizer.AclAuthorizer"}),
+    "broker-plugins": zookeeper({"create.topic.policy.class.name": "com.example.Policy"}),
+    "zookeeper-state": zookeeper(reads_zookeeper=False),
+    "broker-down": kraft(snapshot=BROKER_2_DOWN),
+    "controller-down": kraft(lagging_voters=frozenset({102})),
+    "controller-unreachable": kraft(voters=frozenset({101, 102})),
+    "metadata-version": facts(node(1, level=4)),
+    "remote-log-threads": kraft({"remote.log.manager.copier.thread.pool.size": "-1"}),
+    "removed-topic-config": with_topic_config("message.format.version", "2.8"),
+    "removed-broker-config": kraft({"delegation.token.master.key": None}),
+    "zookeeper-config": kraft({"zookeeper.connect": "zk:2181"}),
+    "future-timestamps": kraft(future_timestamps={"orders": 1}),
+    "old-clients": kraft(requests={1: frozenset({ClientRequests("Produce", 2)})}),
+    "oauth-allowed-urls": kraft(JWKS),
+    "segment-bytes": with_topic_config("segment.bytes", "1048575"),
+    "log-segment-bytes": kraft({"log.segment.bytes": "10000"}),
+    "oauth-claims": kraft(JWKS),
+    "min-isr-lowered": kraft(MIN_ISR_2),
+    "min-isr-raised": facts(node(1), node(101, "3.9", MIN_ISR_2)),
+    "stale-registration": kraft(fenced_brokers=frozenset({9})),
+}
+UNCONDITIONAL = {"migration-is-final", "controller-files", "client-versions", "java-version"}
+
+
+def ids(given: UpgradeFacts, target: str = "4.4") -> set[str]:
+    return {finding.id for finding in report(given, target).findings}
+
+
+def test_every_rule_has_a_source_and_a_case() -> None:
+    assert all(rule.source and rule.effect and rule.fix for rule in RULES)
+    assert sorted(rule.id for rule in RULES) == sorted({*BREACHES, *UNCONDITIONAL, "avoid-4.2.0"})
+    assert "avoid-4.2.0" in ids(kraft(), "4.2") - ids(kraft(), "4.3")
+
+
+def test_a_sound_cluster_has_only_the_unconditional_findings() -> None:
+    assert ids(zookeeper(snapshot=ClusterSnapshot(topics=TopicMap.of([ORDERS])))) == UNCONDITIONAL
+    assert report(zookeeper()).is_ready is report(kraft()).is_ready is True
+
+
+@pytest.mark.parametrize("rule", BREACHES)
+def test_each_breach_is_found(rule: str) -> None:
+    assert rule in ids(BREACHES[rule])
+    assert "secret" not in "".join(finding.summary for finding in report(BREACHES[rule]).findings)
+
+
+@pytest.mark.parametrize(
+    ("given", "target", "step"),
+    [
+        (facts(node(1, "2.8", level=None)), "4.4", "upgrade-to-3.9"),
+        (facts(MIGRATING, node(2, level=None)), "4.4", "start-migration"),
+        (facts(MIGRATING), "4.4", "copy-metadata"),
+        (facts(MIGRATING, snapshot=COPIED), "4.4", "migrate-brokers"),
+        (facts(MIGRATING, node(2)), "4.4", "migrate-brokers"),
+        (facts(node(1), node(101, is_migrating=True)), "4.4", "finalize-migration"),
+        (facts(node(1, "4.4"), node(101)), "4.4", "upgrade-nodes"),
+        (facts(node(1, "4.4"), node(101, "4.4")), "4.0", "finalize-features"),
+        (kraft(), "3.9", None),
+    ],
+)
+def test_the_current_step(given: UpgradeFacts, target: str, step: str | None) -> None:
+    assert next(iter(report(given, target).steps), None) == step
+
+
+@pytest.mark.parametrize(
+    ("rule", "given", "target"),
+    [
+        ("segment-bytes", BREACHES["segment-bytes"], "4.0"),
+        ("segment-bytes", with_topic_config("segment.bytes", "1048576"), "4.4"),
+        ("protocol-version", zookeeper({"inter.broker.protocol.version": "3.9"}), "4.4"),
+        ("migration-znode", zookeeper(migration_znode=b'{"kraft_metadata_offset": -1}'), "4.4"),
+        ("old-clients", kraft(requests={1: frozenset({ClientRequests("Produce", 3)})}), "4.4"),
+        ("min-isr-lowered", kraft(MIN_ISR_2), "4.0"),
+        ("min-isr-lowered", facts(node(1, "3.9", MIN_ISR_2), node(101, "3.9", MIN_ISR_2)), "4.4"),
+        ("min-isr-lowered", facts(node(1, "3.9", MIN_ISR_2, source=ConfigSource.BROKER_DEFAULT)), "4.4"),
+    ],
+)
+def test_near_misses_are_not_found(rule: str, given: UpgradeFacts, target: str) -> None:
+    assert rule not in ids(given, target)
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        facts(node(1, "3.9", MIN_ISR_2), node(101, "3.9", MIN_ISR_2), voters=frozenset({101, 102})),
+        facts(node(1, "3.9", MIN_ISR_2), node(101, "3.9", MIN_ISR_2), node(102)),
+    ],
+    ids=["unreachable", "different"],
+)
+def test_any_controller_may_be_the_one_that_lowers_min_isr(given: UpgradeFacts) -> None:
+    finding = report(given).findings[0]
+    assert finding.detail == "broker 1 has min.insync.replicas=2, and finalizing may lower it to 1"
+    assert finding.fix == "ktui config set --broker-defaults min.insync.replicas=2"
+
+
+@pytest.mark.parametrize("evidence", Evidence)
+def test_a_check_that_could_not_run_has_not_passed(evidence: Evidence) -> None:
+    assert report(zookeeper(gaps={evidence: "denied"})).is_ready is None
+
+
+def test_a_release_that_ktui_does_not_know_is_never_ready() -> None:
+    assert report(kraft(), "4.5").is_ready is None
+    assert report(kraft(MIN_ISR_2), "4.5").is_ready is False
+
+
+def test_a_zookeeper_cluster_has_no_route_to_an_earlier_release() -> None:
+    with pytest.raises(ConfigError, match=r"3\.9 or later"):
+        report(zookeeper(), "3.6")

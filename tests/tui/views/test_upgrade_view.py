@@ -1,0 +1,91 @@
+"""The `:upgrade` screen."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field, replace
+from types import SimpleNamespace
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.upgrades.facts import UpgradeFacts
+from ktui.adapters.upgrades.findings import UpgradeReport
+from ktui.adapters.upgrades.levels import Release
+from ktui.tui.views.upgrade import view
+from tests.adapters.upgrades.builders import facts, node, report
+from tests.tui.builders import small
+from tests.tui.harness import Console, console
+
+CLUSTER = SimpleNamespace(
+    pool=None,
+    controllers=None,
+    zookeeper=None,
+    target=ConnectionConfig(),
+    pictures=SimpleNamespace(snapshot=small),
+)
+
+
+@dataclass
+class Check:
+    facts: UpgradeFacts = field(
+        default_factory=lambda: facts(node(1, "3.9", {"min.insync.replicas": "2"}), node(101))
+    )
+    error: NoResponseError | None = None
+
+    async def run(self, snapshot: object, target: Release, format_command: object) -> UpgradeReport:
+        if self.error is not None:
+            raise self.error
+        return report(self.facts, str(target))
+
+
+@pytest.fixture
+def check(monkeypatch: pytest.MonkeyPatch) -> Check:
+    check = Check()
+    monkeypatch.setattr(view, "UpgradeCheck", lambda *_: check)
+    return check
+
+
+@asynccontextmanager
+async def opened(command: str) -> AsyncIterator[Console]:
+    async with console(small(), cluster=CLUSTER) as ui:
+        await ui.press(":", *command, "enter")
+        await ui.settle()
+        yield ui
+
+
+@pytest.mark.usefixtures("check")
+async def test_each_finding_follows_its_step_and_shows_its_fix() -> None:
+    async with opened("upgrade") as ui:
+        assert "Not ready: 1 blocker. No blocker applies before step 2." in ui.text
+        assert "current" in ui.line_with("Restart each controller and broker on Kafka 4.4")
+        await ui.press("end")
+        await ui.settle()
+        assert "Fix: ktui config set --broker-defaults min.insync.replicas=2" in ui.text
+
+
+@pytest.mark.usefixtures("check")
+async def test_the_argument_is_the_target() -> None:
+    async with opened("upgrade 4.0") as ui:
+        assert "Upgrade to Kafka 4.0" in ui.text
+        assert "Ready for step 1, subject to 2 manual checks." in ui.text
+
+
+async def test_an_earlier_ready_does_not_outlive_a_failed_check(check: Check) -> None:
+    async with opened("upgrade 4.0") as ui:
+        check.error = NoResponseError("no broker responds")
+        await ui.pass_time(view.PERIOD_S + 1)
+        await ui.settle()
+        assert "Cannot check the cluster: no broker responds." in ui.text
+        assert "Ready" not in ui.text
+
+
+@pytest.mark.usefixtures("check")
+async def test_the_note_in_problems_leads_here() -> None:
+    async with console(replace(small(), metadata_version="4.0-IV3"), cluster=CLUSTER) as ui:
+        await ui.press("5")
+        assert "upgrade is not finalized" in ui.text
+        await ui.press("enter")
+        assert "Upgrade to Kafka 4.4" in ui.text

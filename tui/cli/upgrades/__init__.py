@@ -1,0 +1,1 @@
+"""The `ktui upgrade` commands."""
