@@ -57,10 +57,10 @@ RULES: Final = (
          effect="Brokers and controllers share one ID space.",
          fix="Give the controller an ID that no broker has.", source=_MIGRATION_GUIDE),
     Rule("controller-not-migrating", _BLOCKER, _WHILE_MIGRATING, find.controllers_not_migrating,
-         effect="Brokers in ZooKeeper mode cannot register with this controller.",
+         effect="Brokers in ZooKeeper mode receive no metadata from this controller.",
          fix="If the migration was finalized too early, restart the remaining brokers in KRaft mode now. If the "
              "metadata was never copied, wipe the controllers and start them with the migration enabled.",
-         source="ClusterControlManager.registerBroker; tested"),
+         source="ActivationRecordsGenerator; tested"),
     Rule("migration-znode", _BLOCKER, _BEFORE_COPY, find.leftover_migration_znode, needs=(Evidence.ZOOKEEPER,),
          effect="The controller hangs, or assumes that the metadata has already been copied.",
          fix="While no KRaft controller is running, run `delete /migration` in zookeeper-shell.sh.",
@@ -86,7 +86,8 @@ RULES: Final = (
          effect=f"KRaft cannot store a value of more than {_MAX_VALUE_LENGTH:,} characters.",
          fix="Delete the value.", source="Kafka documentation, Differences Between KRaft mode and ZooKeeper mode"),
     Rule("do-not-finalize", _BLOCKER, (Step.FINALIZE_MIGRATION,), find.brokers_in_zookeeper_mode,
-         effect="Do not finalize the migration yet. Kafka does not check this, and the broker would be cut off.",
+         effect="Do not finalize the migration yet. Kafka does not check this, and the broker would silently stop "
+                "receiving metadata.",
          fix="Once the metadata is copied, restart the broker in KRaft mode.", source="KAFKA-20960; tested"),
     Rule("pending-deletion", _WARNING, _BEFORE_COPY, find.pending_deletions, needs=(Evidence.TOPICS,),
          effect="The topic is not copied to KRaft, and its files may stay on the brokers.",

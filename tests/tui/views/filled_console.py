@@ -37,6 +37,7 @@ from ktui.tui.views.may_stop import poller
 from ktui.tui.views.quotas import view as quotas_view
 from ktui.tui.views.reassignments import view as reassignments_view
 from ktui.tui.views.topic.tabs import access
+from ktui.tui.views.upgrade import view as upgrade_view
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, with_letters
@@ -52,6 +53,7 @@ from tests.tui.scripted_feed import SilentPool
 from tests.tui.views.test_access_views import RULES
 from tests.tui.views.test_group_history import history
 from tests.tui.views.test_may_stop_view import Brokers, quorum_of
+from tests.tui.views.test_upgrade_view import Check
 from tests.tui.views.topic.test_producers import WRITER
 
 SUBJECTS: Final[Mapping[str, str | int]] = {
@@ -135,6 +137,7 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(module, name, _returning(result))
     inspection = SimpleNamespace(group="billing", poll=_returning(facts))
     monkeypatch.setattr(causes_view, "GroupInspection", lambda *_, **__: inspection)
+    monkeypatch.setattr(upgrade_view, "UpgradeCheck", lambda *_: Check())
     monkeypatch.setattr(poller, "StopCheck", Brokers().check)
     monkeypatch.setattr(poller, "fetch_current_quorum", quorum_of)
     worker = SimpleNamespace(
