@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import re
+from collections.abc import Callable
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.binding import Binding, BindingType
@@ -18,7 +19,6 @@ from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.aliases import method_aliases
-from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_plan import (
@@ -30,7 +30,6 @@ from ktui.tui.dialogs.change_plan import (
     with_console_keys,
 )
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.messages import Navigate
 from ktui.widgets.forms.confirm import ConfirmName
 from ktui.widgets.text.cells import Line, TextRun, Tone, line, plain
 
@@ -91,12 +90,12 @@ class ChangeDialog(ConfirmName):
         action: str,
         prompt: str = "",
         if_refused: str = "",
-        progress_at: Location | None = None,
+        show_progress: Callable[[], object] | None = None,
     ) -> None:
         """Set up the dialog.
 
-        A dialog that follows a form has `if_refused`, the hint shown if the change is rejected. `progress_at` is a
-        screen that shows the running change, and replaces the dialog as soon as the cluster is working on it.
+        A dialog that follows a form has `if_refused`, the hint shown if the change is rejected. `show_progress` opens
+        a screen that shows the running change, which replaces the dialog as soon as the cluster is working on it.
         """
         subject, confirmation = self._describe(change)
         self._subject = subject.text
@@ -117,7 +116,7 @@ class ChangeDialog(ConfirmName):
         self._state = state
         self._change = change
         self._if_refused = if_refused
-        self._progress_at = progress_at
+        self._show_progress = show_progress
         self._typed_text = confirmation.expected
         self.is_done = False
         self._planning: asyncio.Task[ChangePlan] | None = None
@@ -246,8 +245,8 @@ class ChangeDialog(ConfirmName):
     def on_change_dialog_progressed(self, event: Progressed) -> None:
         """Show a progress update in the status line, or switch to the screen that shows the progress."""
         event.stop()
-        if self._progress_at is not None and event.is_running and self.is_open and not self._failure_lines:
-            self.app.post_message(Navigate(self._progress_at))
+        if self._show_progress is not None and event.is_running and self.is_open and not self._failure_lines:
+            self._show_progress()
             self.action_leave()
             return
         self.set_status((line(TextRun(safe(event.sentence), Tone.MUTED)),))

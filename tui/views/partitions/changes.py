@@ -24,6 +24,7 @@ from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted, size
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.messages import Navigate
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -100,7 +101,9 @@ async def move(app: DialogHost, chosen: Selection) -> None:
         ):
             offered["topics"] = safe(found[0])
             title += f": the largest movable topic uses {size(found[1])} on this broker"
-    dialog = partial(ChangeDialog, progress_at=Location(ScreenName.MOVES))
+    dialog = partial(
+        ChangeDialog, show_progress=lambda: app.post_message(Navigate(Location(ScreenName.MOVES)))
+    )
     await show_change_form(
         app, ReassignOperation(), fixed_values, title, offered=offered, finish=finish, make_dialog=dialog
     )
