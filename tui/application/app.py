@@ -229,8 +229,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         surroundings = self.state.surroundings(self.size.width)
         self.header.show(header_segments(self.state.snapshot, surroundings))
         for screen in self.screen_stack:
-            if isinstance(screen, Dialog):
-                screen.update_title_bar()
+            if isinstance(screen, Dialog) and isinstance(screen.title_bar, StatusLine):
+                screen.title_bar.show(self._dialog_title())
         if self._demo_hint is not None:
             from ktui.tui.application.demo_hint import demo_hint
 
@@ -240,7 +240,11 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if with_tabs:
             self.tab_bar.update_tabs(self.state, self.dispatch.offered(), self.page_stack.places)
 
-    def dialog_title(self) -> tuple[StatusSegment, ...]:
+    def make_title_bar(self) -> StatusLine:
+        """Return the title bar for a new dialog, which `show_header` then updates."""
+        return StatusLine(self._dialog_title())
+
+    def _dialog_title(self) -> tuple[StatusSegment, ...]:
         """Return the header for a dialog. It always names the cluster, because the user is about to change it."""
         return header_segments(self.state.snapshot, self.state.surroundings(self.size.width), keeps_name=True)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from functools import partial
 from typing import Protocol, TypeVar, runtime_checkable
 
@@ -13,9 +13,7 @@ from textual.content import Content
 from textual.screen import ModalScreen
 from textual.widget import Widget
 
-from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.lines.segments import StatusSegment
 
 Result = TypeVar("Result")
 MIN_BODY_HEIGHT = 2
@@ -27,8 +25,8 @@ WIDE_TERMINAL_COLUMNS = 140
 class TitledApp(Protocol):
     """An application whose title bar stays visible above its dialogs."""
 
-    def dialog_title(self) -> Sequence[StatusSegment]:
-        """Return the content of the title bar for a dialog."""
+    def make_title_bar(self) -> Widget:
+        """Return a new one-line title bar for a dialog. The application keeps it up to date."""
 
 
 class SafeModalScreen(ModalScreen[Result]):
@@ -70,27 +68,22 @@ class Dialog(SafeModalScreen[Result]):
         padding: 0 1; border: round $border; background: $background; color: $foreground;
     }
     Dialog > #box.wide:first-child { width: 120; }
-    Dialog > #title-bar { dock: top; }
+    Dialog > .title-bar { dock: top; }
     Dialog #buttons { height: 1; margin-top: 1; }
     Dialog LinesPanel { height: auto; }
     """
 
-    _title_bar: StatusLine | None = None
+    title_bar: Widget | None = None
 
     def compose(self) -> ComposeResult:
         yield from self.compose_boxes()
         if isinstance(self.app, TitledApp):
-            self._title_bar = StatusLine(self.app.dialog_title(), id="title-bar")
-            yield self._title_bar
+            self.title_bar = self.app.make_title_bar().add_class("title-bar")
+            yield self.title_bar
 
     def compose_boxes(self) -> ComposeResult:
         """Yield the box from `make_box`, and any widgets beside it. Subclasses must implement this."""
         raise NotImplementedError
-
-    def update_title_bar(self) -> None:
-        """Show the application's current title."""
-        if self._title_bar is not None and isinstance(self.app, TitledApp):
-            self._title_bar.show(self.app.dialog_title())
 
     def make_box(self, title: str, *parts: Widget) -> Vertical:
         """Create the dialog's titled box around the given widgets."""
@@ -115,7 +108,7 @@ class Dialog(SafeModalScreen[Result]):
         taken = sum(
             self._child_height(child, box.size.width) + child.styles.margin.height for child in others
         )
-        taken += part.styles.margin.height + (self._title_bar is not None)
+        taken += part.styles.margin.height + (self.title_bar is not None)
         part.styles.max_height = max(MIN_BODY_HEIGHT, self.size.height - taken - 2)
 
     def _child_height(self, child: Widget, width: int) -> int:

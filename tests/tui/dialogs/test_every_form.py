@@ -60,7 +60,7 @@ async def accept(values: Mapping[str, str]) -> None:
 def change_form(operation: Operation[Any], state: ConsoleState, _: Any) -> FormScreen:
     selected = (field for field in operation.fields if isinstance(field, Field) and field.is_here)
     here = {field.name: SELECTED.get(field.name, "selected") for field in selected}
-    if operation.name == "set-compatibility":
+    if operation.name in ("set-compatibility", "delete-schema", "register-schema"):
         here["registry"] = None
     return ChangeForm(operation, "Change", here, FieldTimeContext(lambda: 0), state.newest)
 

@@ -55,7 +55,7 @@ async def test_from_the_page_of_a_record_to_its_trace_in_other_topics(tails: Tai
         )
         await ui.press("enter", "F")
         await ui.until(lambda: "4 topics with 27 partitions." in ui.text)
-        await ui.press("right", "tab", "x", "ctrl+s")
+        await ui.press("right", "tab", "end", "x", "ctrl+s")
         assert "No topic matches *x" in ui.text
         await ui.press("backspace", "ctrl+s")
         await ui.until(lambda: tails.count == 2)
