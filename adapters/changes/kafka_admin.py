@@ -32,7 +32,7 @@ from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.client.requests.produce import is_authorized_for
+from ktui.adapters.client.requests.produce import may_write_to
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.model import Mode
@@ -248,8 +248,8 @@ class BrokerAdmin:
         if kind is SubjectKind.GROUP:
             return await self._group_operations(name)
         if kind is SubjectKind.TRANSACTIONAL_ID:
-            probe = partial(is_authorized_for, transactional_id=name)
-            may_write = await self.client.on_any_broker(ApiKey.INIT_PRODUCER_ID, probe)
+            probe = partial(may_write_to, transactional_id=name)
+            may_write = await self.client.on_any_broker(ApiKey.END_TXN, probe)
             return frozenset({AclOperation.WRITE} if may_write else ())
         if kind is not SubjectKind.TOPIC or topic_name_error(name) is not None:
             return None

@@ -327,7 +327,7 @@ def _plan_warnings(
             f"{transaction.transactional_id} is running another transaction. Stop it first if it may write to this "
             "partition: records that arrive just before the marker are aborted too."
         )
-    if transaction is not None and transaction.state == "CompleteCommit":
+    if transaction is not None and transaction.state in ("PrepareCommit", "CompleteCommit"):
         yield (
             f"The latest transaction of {transaction.transactional_id} was committed. If this is a part of it whose "
             "marker was lost, the producer's next commit on this partition would still deliver these records."

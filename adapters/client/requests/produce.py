@@ -27,6 +27,7 @@ _LOWEST_PRODUCE: Final = 3
 """The first version that carries message format 2."""
 _HIGHEST_PRODUCE: Final = 9
 _ACKS_ALL: Final = -1
+_NO_SUCH_PRODUCER: Final = ProducerId(2**63 - 1, 0)
 _FENCED: Final = frozenset({ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.PRODUCER_FENCED})
 _UNDER_MIN_ISR: Final = "the partition has fewer in-sync replicas than min.insync.replicas requires"
 _REASONS: Final[Mapping[int, str]] = {
@@ -65,8 +66,9 @@ class ProduceResponse(NamedTuple):
 async def is_authorized_for(link: Link, transactional_id: str) -> bool:
     """Return whether the principal may use the transactional ID, without changing anything.
 
-    No request reports permissions on transactional IDs. But every broker checks the permission first and the timeout
-    second, before it touches the ID, so this sends InitProducerId with an invalid timeout.
+    No request reports permissions on transactional IDs. But Kafka checks the permission first and the timeout
+    second, before it touches the ID, so this sends InitProducerId with an invalid timeout. Redpanda accepts that
+    timeout and fences the producer, so use `may_write_to` for an ID that belongs to another application.
     """
     request = {"transactional_id": transactional_id, "transaction_timeout": timedelta(0)}
     try:
@@ -77,6 +79,18 @@ async def is_authorized_for(link: Link, transactional_id: str) -> bool:
         return False
     if code and code != ErrorCode.INVALID_TRANSACTION_TIMEOUT and not is_retriable(code):
         raise error_for_code(code)
+    return True
+
+
+async def may_write_to(link: Link, transactional_id: str) -> bool:
+    """Return whether the principal has Write on the transactional ID, without affecting its producer.
+
+    This sends EndTxn for a producer that does not exist. Brokers check the permission before they reject it.
+    """
+    try:
+        await end_transaction(link, transactional_id, _NO_SUCH_PRODUCER, commits=False)
+    except RequestError as error:
+        return error.code != ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
     return True
 
 

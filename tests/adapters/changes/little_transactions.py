@@ -15,6 +15,7 @@ END: Final = 40
 """The high watermark of every partition."""
 HANGING_PRODUCER: Final = 7
 LIVE_PRODUCER: Final = 8
+_INVALID_PRODUCER_ID_MAPPING: Final = 49
 
 
 @dataclass
@@ -61,6 +62,9 @@ class LittleTransactions:
             ApiKey.DESCRIBE_TRANSACTIONS: self._describe_transactions,
             ApiKey.WRITE_TXN_MARKERS: self._write_markers,
             ApiKey.INIT_PRODUCER_ID: self._init_producer_id,
+            ApiKey.END_TXN: lambda _: {
+                "error_code": self._code(ApiKey.END_TXN) or _INVALID_PRODUCER_ID_MAPPING
+            },
         }
 
     def _code(self, api: ApiKey) -> int:

@@ -9,6 +9,7 @@ import pytest
 from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
 from ktui.adapters.changes.executor import ChangePaths
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
 from ktui.adapters.changes.operations.fence_producer import FenceProducer
 from ktui.adapters.changes.plan import OutcomeState
@@ -18,7 +19,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import ConfigError, GuardError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make, phases
-from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
 from tests.adapters.changes.little_transactions import HANGING_PRODUCER, CoordinatorState, LittleTransactions
 
 ABORT = AbortTransaction("orders", 0, 12)
@@ -138,8 +139,21 @@ async def test_the_plans_warn_of_markers_that_are_skipped(
 ) -> None:
     fake.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     assert (await operator_of().plan(FENCE)).warnings[-1].startswith("orders-1 has no leader.")
-    fake.states["app"] = CoordinatorState(HANGING_PRODUCER, "CompleteCommit")
-    assert "app was committed" in (await operator_of().plan(ABORT)).warnings[1]
+    for state in ("PrepareCommit", "CompleteCommit"):
+        fake.states["app"] = CoordinatorState(HANGING_PRODUCER, state)
+        assert "app was committed" in (await operator_of().plan(ABORT)).warnings[1]
+
+
+@pytest.mark.parametrize("is_allowed", [True, False])
+async def test_planning_checks_the_permission_without_a_request_that_can_fence(
+    fake: LittleTransactions, is_allowed: bool
+) -> None:
+    """Like Redpanda, the fake accepts InitProducerId with a timeout of 0."""
+    if not is_allowed:
+        fake.errors[ApiKey.END_TXN] = (ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, None)
+    admin = BrokerAdmin(_FakePool(fake.admin), timeout_s=1)
+    granted = await admin.authorized_operations(SubjectKind.TRANSACTIONAL_ID, "payer")
+    assert (granted, fake.states["payer"].state) == ({AclOperation.WRITE} if is_allowed else set(), "Ongoing")
 
 
 async def test_fencing_never_creates_a_transactional_id(fake: LittleTransactions, operator_of: Make) -> None:
