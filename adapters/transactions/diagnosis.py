@@ -308,7 +308,10 @@ async def _recheck_open(suspects: Sequence[PartitionProducer]) -> dict[ProducerK
 
 
 async def _recheck_on_leader(leader: Link, suspects: Sequence[PartitionProducer]) -> dict[ProducerKey, bool]:
-    """Return whether each transaction on one leader is still open with the same producer epoch and start offset."""
+    """Return whether each transaction on one leader is still open with the same producer epoch and start offset.
+
+    Transactions that have received more records are omitted.
+    """
     indexes: dict[str, set[int]] = {}
     for suspect in suspects:
         indexes.setdefault(suspect.topic, set()).add(suspect.partition)
@@ -319,8 +322,11 @@ async def _recheck_on_leader(leader: Link, suspects: Sequence[PartitionProducer]
     except AdapterError:
         return {}
     identity = attrgetter("id", "epoch", "open_since_offset")
-    return {
-        suspect.key: identity(suspect.producer) in map(identity, producers)
-        for suspect in suspects
-        if isinstance(producers := response.get((suspect.topic, suspect.partition)), tuple)
-    }
+    is_open: dict[ProducerKey, bool] = {}
+    for suspect in suspects:
+        if isinstance(producers := response.get((suspect.topic, suspect.partition)), tuple):
+            current = next((p for p in producers if identity(p) == identity(suspect.producer)), None)
+            # A producer that has written since may have added the partition to a live transaction.
+            if current is None or current.last_sequence == suspect.producer.last_sequence:
+                is_open[suspect.key] = current is not None
+    return is_open

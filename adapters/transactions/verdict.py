@@ -95,7 +95,9 @@ def judge_transaction(
             "the coordinator reports an older producer epoch than the partition leader does"
         )
     if not is_still_open:
-        return unknown_verdict("the partition leader did not confirm that the transaction is still open")
+        return unknown_verdict(
+            "the partition leader did not confirm that the transaction is still open and unchanged"
+        )
     return TransactionVerdict(TransactionStatus.HANGING)
 
 

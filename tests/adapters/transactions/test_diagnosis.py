@@ -39,6 +39,7 @@ class Broker:
     list_error: int = 0
     producers_error: int = 0
     open_offset: int = 12
+    last_sequence: int = 0
     is_silent: bool = False
     lacks: int | None = None
     allowed_prefixes: tuple[str, ...] | None = None
@@ -76,6 +77,7 @@ class Broker:
         if api == ApiKey.DESCRIBE_PRODUCERS:
             producer = {"producer_id": 7, "producer_epoch": 2, "current_txn_start_offset": self.open_offset}
             part = {"error_code": self.producers_error, "active_producers": [producer]}
+            producer["last_sequence"] = self.last_sequence
             return {"topics": [{"name": "orders", "partitions": [part]}]}
         if api == ApiKey.DESCRIBE_ACLS:
             acl = {"principal": "User:ann", "host": "*", "operation": 4, "permission_type": 3}
@@ -125,6 +127,13 @@ async def test_a_producer_that_no_coordinator_knows_is_hanging() -> None:
 
 async def test_a_transaction_that_ended_meanwhile_gets_no_verdict() -> None:
     assert await verdict(Broker(open_offset=40), Broker()) is None
+
+
+async def test_a_producer_that_wrote_after_the_coordinators_responded_is_unknown() -> None:
+    """It may have added the partition to a live transaction, which a marker would abort too."""
+    found = await verdict(Broker(last_sequence=3), Broker())
+    assert found is not None
+    assert found.status is TransactionStatus.UNKNOWN
 
 
 async def test_a_transaction_that_becomes_visible_during_the_checks_is_live() -> None:
