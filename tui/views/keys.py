@@ -73,7 +73,8 @@ def key_bar_entries(
         fixed_entries.pop(0)
     entries: list[KeyEntry] = []
     for name in dict.fromkeys((*first, *_COMMAND_ORDER)):
-        if name not in offered or (misleading.get(name) and name not in first):
+        has_yielded_key = keymap.get(name) == ""
+        if name not in offered or has_yielded_key or (misleading.get(name) and name not in first):
             continue
         if not _fits([*entries, entry(name), *fixed_entries], width):
             break

@@ -37,6 +37,12 @@ def test_the_line_says_what_can_be_done_here() -> None:
     assert shown(TOPICS, 80, way_back=True).endswith("q back")
 
 
+def test_a_command_whose_key_the_user_has_taken_gets_no_hint() -> None:
+    offered, first = TOPICS | {"abort-transaction"}, {"abort-transaction": "abort"}
+    assert shown(offered, 80, first=first).startswith("H abort")
+    assert "abort" not in shown(offered, 80, first=first, keymap={"abort-transaction": ""})
+
+
 def test_a_view_puts_its_own_first() -> None:
     own = {"open": "partitions", "describe": "settings"}
     assert shown(TOPICS, 80, first=own).startswith("enter partitions  d settings  / filter")
