@@ -17,7 +17,15 @@ from ktui.adapters.groups.schedule import PARTITIONS_PER_S
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import ProblemLimits
-from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.problems.model import (
+    TRANSACTION_KINDS,
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+)
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.recordings.derived import codec
 from ktui.adapters.recordings.derived.codec import UNREADABLE, DerivedState, DerivedStateWriter
@@ -146,6 +154,20 @@ def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
         assert len(blobs) == (1 if second else 42)
     assert state.groups() is state.groups()
     assert len(decoded) == 21
+
+
+@pytest.mark.parametrize("kind", TRANSACTION_KINDS)
+def test_a_transaction_problem_keeps_its_offset_and_waiting_groups(kind: ProblemKind) -> None:
+    about = ProblemSubject(topic="orders", partitions=(0,), start_offset=12, waiting_groups=("billing",))
+    problem = Problem(kind, about, Severity.RED, 1.0, ProblemImpact(held_back=28), SuggestedAction.ABORT)
+    blobs, state = Blobs(), DerivedState()
+    written = DerivedStateWriter().encode_delta(
+        ClusterState(problems=ProblemsSnapshot((problem,))), blobs, 0.0
+    )
+    state.apply_delta(written, list(blobs))
+    played = state.problems()
+    assert played is not None
+    assert played.problems == (problem,)
 
 
 def test_a_problem_of_a_later_ktui_is_not_taken_for_well() -> None:
