@@ -118,8 +118,7 @@ class ProblemDetector:
         self.changes_at = min(self.changes_at, self.unclean.changes_at)
         found += connector_problems.connector_problems(connectors, now)
         found += self._transactions.current(transactions, self.limits)
-        connector_keys = connector_problems.problem_keys_by_group(connectors)
-        found += self._transactions.link(self._groups.detect(groups, snapshot, connector_keys))
+        found += self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
         gaps = [*_unchecked_parts(snapshot)]
         gaps += () if self._groups.is_known else ("groups",)
         gaps += () if connector_problems.are_connectors_known(connectors) else ("connectors",)

@@ -77,7 +77,7 @@ class TransactionsSnapshot:
     keeps_failing: bool = False
     """Whether a partition that has a leader could be read neither in this scan nor in the previous one.
 
-    A hanging transaction could then go unnoticed.
+    A hanging transaction could then go unnoticed. Topics that the principal may not describe do not count.
     """
 
     def with_status(self, status: TransactionStatus) -> list[PartitionTransaction]:

@@ -186,9 +186,7 @@ class TransactionPoller:
         found: list[PartitionTransaction] = []
         if only_suspects:
             # After an abort the last stable offset moves, but the next transaction may be hanging too.
-            doubtful = {
-                t.topic_partition for t in self._latest.transactions if t.status is not TransactionStatus.LIVE
-            }
+            doubtful = {t.topic_partition for t in self._latest.with_status(TransactionStatus.HANGING)}
             suspects = [
                 key for key in keys if held[key].is_stalled or held[key].predates_scans or key in doubtful
             ]

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import (
     TRANSACTION_KINDS,
@@ -35,36 +34,18 @@ class TransactionProblems:
     def __init__(self) -> None:
         self._scan: TransactionsSnapshot | None = None
         self._problems: Sequence[Problem] = ()
-        self._causes: dict[str, str] = {}
-        """The key of the problem that each waiting group is blocked by."""
 
     def current(self, scan: TransactionsSnapshot, limits: ProblemLimits) -> Sequence[Problem]:
         """Return a problem for each partition with a hanging or late transaction."""
         if scan is not self._scan:
-            found: dict[TopicPartition, tuple[Problem, PartitionTransaction]] = {}
+            found: dict[TopicPartition, Problem] = {}
             # The first entry of a partition has the most serious status and the lowest offset.
             for transaction in scan.transactions:
                 if (problem := _transaction_problem(transaction, scan.scanned_at or 0.0)) is not None:
-                    found.setdefault(transaction.topic_partition, (problem, transaction))
-            self._causes = {
-                group: problem.key
-                for problem, transaction in reversed(found.values())
-                if transaction.topic != OFFSETS_TOPIC
-                for group in transaction.groups or ()
-            }
-            problems = [problem for problem, _ in found.values() if not limits.ignores(problem)]
+                    found.setdefault(transaction.topic_partition, problem)
+            problems = [problem for problem in found.values() if not limits.ignores(problem)]
             self._scan, self._problems = scan, _with_overflow(problems)
         return self._problems
-
-    def link(self, group_problems: Iterable[Problem]) -> list[Problem]:
-        """Return the groups' problems, with the transaction that blocks a group as a possible cause."""
-        return [
-            replace(problem, may_follow_from=(*problem.may_follow_from, cause))
-            if problem.kind is ProblemKind.OPEN_TRANSACTION
-            and (cause := self._causes.get(problem.about.group or ""))
-            else problem
-            for problem in group_problems
-        ]
 
 
 def _transaction_problem(transaction: PartitionTransaction, now: float) -> Problem | None:

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import describe_error_code
+from ktui.adapters.client.protocol.error_codes import ErrorCode, describe_error_code
 from ktui.adapters.client.requests.offsets import wire
 from ktui.adapters.client.requests.offsets.table import EndOffsets, OffsetRows, decode
 from ktui.adapters.client.types import OffsetSpec, TopicPartition
@@ -28,6 +28,7 @@ from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
 _NO_LEADER_REASON: Final = "the partition has no leader"
 _UNSUPPORTED_REASON: Final = "the server does not report last stable offsets"
 _OMITTED_REASON: Final = "the leader omitted the partition from its response"
+_DENIED_REASON: Final = describe_error_code(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 
 
 class HeldRange(NamedTuple):
@@ -54,8 +55,13 @@ class OffsetScan:
     """The unread partitions for which the broker returned an error, usually because the leader has moved."""
 
     def has_failed(self, partition: TopicPartition) -> bool:
-        """Return whether the partition is unread although it has a leader that supports the request."""
-        return self.unread.get(partition) not in (None, _NO_LEADER_REASON, _UNSUPPORTED_REASON)
+        """Return whether the partition is unread although it has a leader that supports and allows the request."""
+        return self.unread.get(partition) not in (
+            None,
+            _NO_LEADER_REASON,
+            _UNSUPPORTED_REASON,
+            _DENIED_REASON,
+        )
 
 
 async def scan_offsets(pool: LinkPool, topics: Iterable[Topic], *, timeout_s: float) -> OffsetScan:

@@ -16,15 +16,16 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.coordinator_partition import coordinator_partition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, GroupType
+from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.groups.waiting import WaitingGroups
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.problems.model import TRANSACTION_KINDS, Problem, ProblemKind, ProblemSubject, Severity
+from ktui.adapters.transactions import poller
 from ktui.adapters.transactions.model import NOT_SCANNED, TransactionsSnapshot
 from ktui.adapters.transactions.poller import TransactionPoller
-from ktui.adapters.transactions.problems import LATE_AFTER_S, MAX_LISTED_PARTITIONS, TransactionProblems
+from ktui.adapters.transactions.problems import LATE_AFTER_S, MAX_LISTED_PARTITIONS
 from tests.adapters.changes.fake_admin import FakeAdmin, _FakePool
 from tests.adapters.changes.little_transactions import LittleTransactions
 from tests.support.virtual_time import run_virtual
@@ -93,6 +94,41 @@ def test_without_suspects_each_broker_gets_two_requests_a_minute(
 
     run_virtual(run_ten_minutes(), monkeypatch)
     assert scanner.requests == {ApiKey.LIST_OFFSETS: 10 * 3 * 2}
+
+
+@pytest.mark.parametrize("denied", [None, ApiKey.DESCRIBE_PRODUCERS, ApiKey.LIST_TRANSACTIONS])
+async def test_a_busy_cluster_is_examined_only_once_even_without_verdicts(
+    monkeypatch: pytest.MonkeyPatch, denied: ApiKey | None
+) -> None:
+    monkeypatch.setattr(poller, "MAX_SUSPECTS", 2)
+    scanner = Scanner(cluster(6))
+    if denied is not None:
+        scanner.fake.errors[denied] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
+    scanner.fake.states["payer"].partitions = tuple(("orders", index) for index in range(6))
+    for start in (1, 2):
+        scanner.fake.open = {("orders", index, 8): start for index in range(6)}
+        scanner.fake.admin.link.sent.clear()
+        await scanner.background()
+    assert (scanner.requests, scanner.latest.transactions) == ({ApiKey.LIST_OFFSETS: 2}, ())
+
+
+async def test_the_transaction_behind_an_aborted_one_is_examined_at_once() -> None:
+    scanner = Scanner()
+    scanner.fake.open = {("orders", 0, 7): 12, ("orders", 0, 9): 25}
+    await scanner.background()
+    del scanner.fake.open["orders", 0, 7]
+    assert await scanner.background() == [("orders-0", "hanging")]
+
+
+async def test_topics_that_the_principal_may_not_describe_raise_no_alert() -> None:
+    """ZooKeeper and the metadata log list topics whatever the ACLs allow."""
+    scanner = Scanner()
+    scanner.fake.errors[ApiKey.LIST_OFFSETS] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
+    await scanner.background()
+    await scanner.background()
+    assert list(causes.partly_blind_sightings(scanner.state)) == []
+    assert "not authorized" in scanner.latest.faults[0].reason
+    assert not scanner.has_recovered("orders")
 
 
 async def test_a_leader_gets_two_requests_however_many_partitions_it_leads() -> None:
@@ -197,9 +233,12 @@ async def test_the_groups_that_have_not_passed_a_transaction_wait_for_it() -> No
     assert waiting.attach(scan, replace(known), scanner.snapshot) is joined
     assert names(replace(known, details={}))["orders-0"] is None
 
-    problems = TransactionProblems()
-    problems.current(joined, NO_LIMITS)
-    blocked = (
-        Problem(ProblemKind.OPEN_TRANSACTION, ProblemSubject(group=g), Severity.AMBER) for g in ("at", "past")
-    )
-    assert [p.may_follow_from for p in problems.link(blocked)] == [("hanging-transaction:orders:0",), ()]
+
+async def test_a_blocked_group_keeps_its_own_alert(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Alert routes and rules match the kind `open-transaction`."""
+    scanner, known = Scanner(), groups(billing=12)
+    scan = WaitingGroups().attach(await scanner.poller.scan(), known, scanner.snapshot)
+    blocked = Problem(ProblemKind.OPEN_TRANSACTION, ProblemSubject(group="billing"), Severity.AMBER)
+    monkeypatch.setattr(GroupProblems, "detect", lambda *_: [blocked])
+    problems = ProblemDetector().check(scanner.snapshot, known, transactions=scan, now=time.time())
+    assert {p.key for p in problems.counted_problems} >= {blocked.key, "hanging-transaction:orders:0"}
