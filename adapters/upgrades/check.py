@@ -17,7 +17,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs
+from ktui.adapters.client.requests.topic_settings import fetch_topic_overrides
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
@@ -33,7 +33,7 @@ from ktui.adapters.upgrades.rules import TOPIC_KEYS
 if TYPE_CHECKING:
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
-_TOPICS_PER_REQUEST: Final = 500
+_TOPICS_PER_REQUEST: Final = 1_000
 _FUTURE_LIMIT_MS: Final = 3_600_000
 """The default of `message.timestamp.after.max.ms` from Kafka 4.0."""
 _TIMESTAMP_LIMIT: Final = "message.timestamp.after.max.ms"
@@ -128,15 +128,13 @@ class UpgradeCheck:
         for start in range(0, len(names), _TOPICS_PER_REQUEST):
             self._progress(f"reading topic configs: {start:,} of {len(names):,}")
             batch = names[start : start + _TOPICS_PER_REQUEST]
-            results = await describe_topic_configs(link, batch, (*TOPIC_KEYS, _TIMESTAMP_LIMIT))
+            results = await fetch_topic_overrides(link, batch, (*TOPIC_KEYS, _TIMESTAMP_LIMIT))
             for name in batch:
                 result = results.get(name, ProtocolError("the response omits the topic"))
                 if isinstance(result, AdapterError):
                     facts = _with_topic_error(facts, Evidence.TOPIC_CONFIGS, name, result)
-                elif own := {
-                    key: value for key, value in result.items() if value.source is ConfigSource.TOPIC
-                }:
-                    overrides[name] = own
+                elif result:
+                    overrides[name] = result
         return replace(facts, topic_configs=overrides)
 
     async def _read_timestamps(self, facts: UpgradeFacts) -> UpgradeFacts:

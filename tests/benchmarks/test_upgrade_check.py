@@ -10,12 +10,13 @@ from pathlib import Path
 from typing import Final
 
 import pytest
-from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic, ResourceType  # type: ignore[attr-defined]
+from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.sandbox import launch
 from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSpec
 from tests.benchmarks.targets import judge
 from tests.integration.upgrading import findings, running
+from tests.support.clients.plain_settings import time_settings
 from tests.support.figures import Report
 from tests.support.programs.terminal import ktui
 
@@ -49,7 +50,7 @@ def test_the_check_costs_at_most_twice_a_status_and_a_config_read(
             status_s, _ = timed("status", "--json", "-b", servers)
             check_s, output = timed("upgrade", "check", "--json", "-b", servers)
             assert not findings(json.loads(output), "unknown")
-            rounds.append((status_s, read_all_configs(admin), check_s))
+            rounds.append((status_s, time_settings(servers, TOPICS, all_keys=True), check_s))
     status_s, configs_s, check_s = map(statistics.median, zip(*rounds, strict=True))
     report(
         "status, all topic configs, upgrade check", f"{status_s:.1f} s, {configs_s:.1f} s, {check_s:.1f} s"
@@ -61,13 +62,3 @@ def timed(*arguments: str) -> tuple[float, str]:
     began = time.perf_counter()
     output = subprocess.run(ktui(*arguments), capture_output=True, text=True, check=False).stdout
     return time.perf_counter() - began, output
-
-
-def read_all_configs(admin: AdminClient) -> float:
-    """Return the seconds that librdkafka takes to describe every topic's configs."""
-    began = time.perf_counter()
-    for start in range(0, len(TOPICS), BATCH):
-        resources = [ConfigResource(ResourceType.TOPIC, name) for name in TOPICS[start : start + BATCH]]
-        for described in admin.describe_configs(resources, request_timeout=300).values():
-            described.result()
-    return time.perf_counter() - began

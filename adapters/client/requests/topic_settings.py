@@ -1,4 +1,4 @@
-"""DescribeConfigs (32) for thousands of topics at once, limited to the few settings that the model stores.
+"""DescribeConfigs (32) for thousands of topics at once, limited to a few settings.
 
 Most topics have identical settings, so the bytes after a topic's name are decoded once and only compared
 afterwards.
@@ -8,15 +8,20 @@ from __future__ import annotations
 
 import asyncio
 import struct
-from collections.abc import Sequence
-from typing import Final, NamedTuple
+from collections.abc import Callable, Mapping, Sequence
+from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
 from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, decode_config_source
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import NotSupportedError, RequestError
+
+S = TypeVar("S")
+_Entry: TypeAlias = tuple[str, str | None, int]
+"""A config's name, value and source code."""
 
 API_KEY: Final = 32
 LOWEST: Final = 1
@@ -40,6 +45,21 @@ async def fetch_topic_settings(
     link: Link, names: Sequence[str], keys: Sequence[str]
 ) -> TopicSettingsResponse:
     """Return the effective settings of these topics. Settings that are not in `keys` are None."""
+    return decode_response(*await _request(link, names, keys))
+
+
+async def fetch_topic_overrides(
+    link: Link, names: Sequence[str], keys: Sequence[str]
+) -> Mapping[str, Mapping[str, ConfigValue] | RequestError]:
+    """Return each topic's error, or those of `keys` that are set on the topic itself."""
+    version, response = await _request(link, names, keys)
+    with decoding("DescribeConfigs"):
+        overrides, refusals = _SettingsDecoder(version, response, _overrides).run()
+    return {**overrides, **refusals}
+
+
+async def _request(link: Link, names: Sequence[str], keys: Sequence[str]) -> tuple[int, bytes]:
+    """Send DescribeConfigs, and return the negotiated version and the response."""
     offered = (await link.versions()).get(API_KEY)
     version = 0 if offered is None else min(HIGHEST, offered.highest)
     if offered is None or version < max(LOWEST, offered.lowest):
@@ -48,7 +68,7 @@ async def fetch_topic_settings(
     response = await link.request(API_KEY, version, body, is_flexible=version >= _FLEXIBLE_FROM)
     # let a task that waits for the connection send its request before decoding starts
     await asyncio.sleep(0)
-    return decode_response(version, response)
+    return version, response
 
 
 def encode_request(version: int, names: Sequence[str], keys: Sequence[str]) -> bytes:
@@ -67,22 +87,36 @@ def encode_request(version: int, names: Sequence[str], keys: Sequence[str]) -> b
 def decode_response(version: int, answer: bytes) -> TopicSettingsResponse:
     """Decode a DescribeConfigs response into topic settings. Raises ProtocolError if it is malformed."""
     with decoding("DescribeConfigs"):
-        return _SettingsDecoder(version, answer).run()
+        return TopicSettingsResponse(*_SettingsDecoder(version, answer, _settings).run())
 
 
-class _SettingsDecoder:
+def _settings(entries: Sequence[_Entry]) -> TopicSettings:
+    return topic_settings({name: text for name, text, _ in entries if text is not None})
+
+
+def _overrides(entries: Sequence[_Entry]) -> Mapping[str, ConfigValue]:
+    return {
+        name: ConfigValue(name, text, ConfigSource.TOPIC, is_sensitive=text is None, is_read_only=False)
+        for name, text, source in entries
+        if decode_config_source(source) is ConfigSource.TOPIC
+    }
+
+
+class _SettingsDecoder(Generic[S]):
     """A decoder for one DescribeConfigs response, which reuses the result for topics with identical settings."""
 
-    def __init__(self, version: int, data: bytes) -> None:
+    def __init__(self, version: int, data: bytes, convert: Callable[[Sequence[_Entry]], S]) -> None:
+        self._convert: Final = convert
         self._version: Final = version
         self._wire: Final = WireReader(data, is_flexible=version >= _FLEXIBLE_FROM)
         self._head = b""
         """The bytes that precede the name in a topic entry without an error."""
-        self._variants: Final[list[tuple[bytes, TopicSettings]]] = []
+        self._variants: Final[list[tuple[bytes, S]]] = []
         """The distinct byte sequences seen after topic names, each with its decoded settings."""
-        self._response: Final = TopicSettingsResponse({}, {})
+        self._settings: Final[dict[str, S]] = {}
+        self._refusals: Final[dict[str, RequestError]] = {}
 
-    def run(self) -> TopicSettingsResponse:
+    def run(self) -> tuple[dict[str, S], dict[str, RequestError]]:
         """Decode all topics of the response."""
         wire = self._wire
         wire.int32()  # throttle time
@@ -91,7 +125,7 @@ class _SettingsDecoder:
                 self._read_topic()
         wire.tags()
         wire.end_response()
-        return self._response
+        return self._settings, self._refusals
 
     def _read_cached_topic(self) -> bool:
         """Consume the next topic if its settings match an earlier topic's, and return whether they did."""
@@ -107,7 +141,7 @@ class _SettingsDecoder:
         end = start + length
         for variant, settings in self._variants:
             if data.startswith(variant, end):
-                self._response.settings[data[start:end].decode()] = settings
+                self._settings[data[start:end].decode()] = settings
                 wire.position = end + len(variant)
                 return True
         return False
@@ -120,24 +154,22 @@ class _SettingsDecoder:
         head = wire.data[start : wire.position]
         name = wire.string()
         end = wire.position
-        texts = dict(self._read_config() for _ in range(wire.array_length(item_bytes=5)))
+        entries = [self._read_config() for _ in range(wire.array_length(item_bytes=5))]
         wire.tags()
         if code:
-            self._response.refusals[name] = error_for_code(
-                code, message, needs=f"DescribeConfigs on topic {name}"
-            )
+            self._refusals[name] = error_for_code(code, message, needs=f"DescribeConfigs on topic {name}")
             return
-        settings = topic_settings({key: text for key, text in texts.items() if text is not None})
-        self._response.settings[name] = settings
+        settings = self._convert(entries)
+        self._settings[name] = settings
         self._head = head
         if len(self._variants) < _MAX_CACHED_VARIANTS:
             self._variants.append((wire.data[end : wire.position], settings))
 
-    def _read_config(self) -> tuple[str, str | None]:
-        """Read one config entry, and return its name and value."""
+    def _read_config(self) -> _Entry:
+        """Read one config entry."""
         wire = self._wire
         name, text = wire.string(), wire.nullable_string()
-        wire.take(3)  # read-only, source, sensitive
+        _, source, _ = wire.take(3)  # read-only, source, sensitive
         for _ in range(wire.array_length(item_bytes=4)):  # synonyms
             wire.string()
             wire.nullable_string()
@@ -147,7 +179,7 @@ class _SettingsDecoder:
             wire.take(1)
             wire.nullable_string()  # documentation
         wire.tags()
-        return name, text
+        return name, text, source
 
 
 def _encode_array_length(count: int, *, is_flexible: bool) -> bytes:

@@ -14,13 +14,13 @@ TOPIC: Final = 2
 PART: Final = 1 << 20
 
 
-def time_settings(address: str, topics: Sequence[str], timeout_s: float = 120.0) -> float:
+def time_settings(
+    address: str, topics: Sequence[str], timeout_s: float = 120.0, *, all_keys: bool = False
+) -> float:
     """Seconds from connecting to the last byte."""
+    keys = struct.pack(">i", -1) if all_keys else struct.pack(">i", 1) + _text("min.insync.replicas")
     host, _, port = address.rpartition(":")
-    named = b"".join(
-        struct.pack(">b", TOPIC) + _text(topic) + struct.pack(">i", 1) + _text("min.insync.replicas")
-        for topic in topics
-    )
+    named = b"".join(struct.pack(">b", TOPIC) + _text(topic) + keys for topic in topics)
     header = struct.pack(">hhi", DESCRIBE_CONFIGS, VERSION, 1) + _text("plain")
     request = header + struct.pack(">i", len(topics)) + named + b"\0"
     start = time.monotonic()

@@ -10,7 +10,11 @@ from kio.index import load_response_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
-from ktui.adapters.client.requests.topic_settings import decode_response, fetch_topic_settings
+from ktui.adapters.client.requests.topic_settings import (
+    decode_response,
+    fetch_topic_overrides,
+    fetch_topic_settings,
+)
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import response, scripted
@@ -99,3 +103,17 @@ def test_topics_that_are_set_alike_cost_next_to_nothing() -> None:
     topics = [of_topic(f"topic-{number}", "2", "604800000", "-1", "delete") for number in range(500)]
     data = response(32, LATEST, {"results": topics})
     assert calls_of(lambda: decode_response(LATEST, data)) < CALLS_A_TOPIC * len(topics)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+async def test_overrides_are_the_values_set_on_the_topic_itself(version: int) -> None:
+    topics = [of_topic("inherits", "2"), of_topic("sets", "2"), of_topic("denied", error=29)]
+    topics[1]["configs"][0]["config_source"] = 1
+    link = scripted(32, version, {"results": topics})
+    inherits, sets, denied = (
+        await fetch_topic_overrides(link, ["inherits", "sets", "denied"], TOPIC_NAMES)
+    ).values()
+    assert inherits == {}
+    assert not isinstance(sets, RequestError)
+    assert sets[TOPIC_NAMES[0]].value == "2"
+    assert isinstance(denied, AuthorizationError)
