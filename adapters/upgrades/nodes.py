@@ -19,7 +19,7 @@ from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import MIN_ISR, Mode
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError, WrongClusterError
 from ktui.adapters.polling.configured_controllers import parse_voters
 from ktui.adapters.upgrades.facts import Evidence, Node, UpgradeFacts
 
@@ -71,6 +71,8 @@ class NodeReader:
         """Return a broker with its configs if they are readable, or None if it does not respond."""
         try:
             versions = await self._client.on_broker(ApiKey.API_VERSIONS, broker, api_versions)
+        except WrongClusterError:
+            raise
         except AdapterError as error:
             self._gaps.setdefault(Evidence.NODES, f"broker {broker}: {error}")
             return None

@@ -100,7 +100,7 @@ READS: Final = (
     "config get --broker 1", "config get --topic orders", "group list", "group describe billing",
     "group why billing", "group history billing", "partition reassignments", "broker may-stop 1",
     "tail orders --from earliest", "tail orders others --from earliest", f"dlq causes {DLQ}", "acl list",
-    "acl check User:alice --topic orders", "user list", "quota list",
+    "acl check User:alice --topic orders", "user list", "quota list", "upgrade check", "upgrade features",
 )  # fmt: skip
 
 

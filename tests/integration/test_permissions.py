@@ -160,8 +160,11 @@ WITHOUT_WORDS: Final = {
 
 
 def probed() -> list[DataAccess]:
-    """What needs a right of brokers; the metadata log is asked of controllers."""
-    return [use for use in READ_ACCESS if use.needs and "--live-log" not in use.what]
+    """What needs a right of brokers; the metadata log is asked of controllers.
+
+    The upgrade check needs a cluster on an older release, so `test_upgrade_setups.py` probes its permissions.
+    """
+    return [use for use in READ_ACCESS if use.needs and use.name not in ("live-log", "upgrade")]
 
 
 def test_every_row_has_a_probe() -> None:

@@ -76,3 +76,7 @@ def test_a_principal_without_permissions_is_never_ready(sandboxes: SharedSandbox
         assert unknown() == {"topics-unknown"}
         cluster.real.done(*allow, "--topic", "small")
         assert unknown() == {"topic-configs-unknown"}
+        cluster.real.done(*allow, "--operation", "DescribeConfigs", "--topic", "small")
+        options = ("upgrade", "check", "--json", "-c", str(guest.command_config))
+        report = json.loads(cluster.real.ktui_at(guest.bootstrap_servers, *options).stdout)
+        assert ([*findings(report, "blocker")], findings(report, "unknown")) == (["segment-bytes"], {})

@@ -85,8 +85,8 @@ def _read_access() -> tuple[DataAccess, ...]:
              ("status", "broker safe-to-stop"), without="shown as unknown, with the reason"),
         DataAccess("readiness for an upgrade", (DESCRIBE_CLUSTER, CONFIGS_OF_CLUSTER, DESCRIBE_TOPIC, CONFIGS_OF_TOPIC),
              "upgrade", ("upgrade check",), without="the affected checks are reported as unknown"),
-        DataAccess("feature levels", (DESCRIBE_CLUSTER,), "", ("upgrade features",),
-             without="only the brokers and any statically configured controllers are listed"),
+        DataAccess("feature levels", (), "", ("upgrade features",),
+             without="no permission is required, but controllers may be missing without Describe on Cluster"),
         DataAccess("broker configs", (CONFIGS_OF_CLUSTER,), "broker-settings", ("config get --broker",),
              without=SCREEN_NAMES_PERMISSION),
     )  # fmt: skip
