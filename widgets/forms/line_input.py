@@ -7,6 +7,7 @@ from collections.abc import Callable
 from rich.highlighter import Highlighter
 from rich.text import Text
 from textual import events
+from textual.actions import SkipAction
 from textual.suggester import Suggester
 from textual.widgets import Input
 
@@ -76,6 +77,19 @@ class LineInput(Input):
     def replace(self, text: str, start: int, end: int) -> None:
         """Replace a range of the value with `text`, dropping non-printable characters."""
         super().replace(printable(text), start, end)
+
+    def action_copy(self) -> None:
+        """Copy the selection to the clipboard, unless the text is a secret."""
+        if self.password:
+            raise SkipAction
+        super().action_copy()
+
+    def action_cut(self) -> None:
+        """Move the selection to the clipboard. A secret is only deleted."""
+        if self.password:
+            self.delete_selection()
+        else:
+            super().action_cut()
 
     def put(self, value: str) -> None:
         """Set the text and move the cursor to its end, without posting `Changed`."""

@@ -343,3 +343,15 @@ async def test_a_field_is_asked_for_only_where_another_one_says_so() -> None:
         assert app.form.values() == {"who": "one", "name": "bob", "rate": "5"}
         await pilot.press("up", "left", "ctrl+s")
         assert app.sent == [{"who": "all", "name": "", "rate": "5"}]
+
+
+@pytest.mark.parametrize("key", ["ctrl+x", "ctrl+c"])
+@pytest.mark.parametrize(("kind", "copied"), [(FieldKind.SECRET, ""), (FieldKind.TEXT, "hunter2")])
+async def test_a_selected_password_never_reaches_the_clipboard(
+    key: str, kind: FieldKind, copied: str
+) -> None:
+    app = FormApp(fields=(FieldSpec("name", "Password", value="hunter2", kind=kind),))
+    async with app.run_test(size=SIZE) as pilot:
+        await settled(pilot)
+        await pilot.press(key)
+        assert app.clipboard == copied
