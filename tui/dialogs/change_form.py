@@ -201,12 +201,13 @@ def _choice_specs(
     options need.
     """
     options = [option for option in field.ways if not _is_server_file(option)]
-    labels = (*(() if field.is_needed else (field.unset,)), *(option.label for option in options))
+    labels = [*(() if field.is_needed else (field.unset,)), *(option.label for option in options)]
     first = labels.index(offered[field.name]) if offered.get(field.name) in labels else 0
-    labels = labels[first:] + labels[:first]
+    # Swap instead of rotating, so that the same arrow keys reach the other options whichever one is offered.
+    labels[0], labels[first] = labels[first], labels[0]
     yield FieldSpec(
-        field.name, field.label, kind=FieldKind.CHOICE, choices=labels, value=labels[0], hint=hint or field.help,
-        lists_choices=not (hint or field.help),
+        field.name, field.label, kind=FieldKind.CHOICE, choices=tuple(labels), value=labels[0],
+        hint=hint or field.help, lists_choices=not (hint or field.help),
     )  # fmt: skip
     inputs: dict[str, list[Field]] = {}
     for option in options:

@@ -123,13 +123,15 @@ def _parse_selection_field(text: str, now: FieldTimeContext) -> tuple[str, tuple
         raise ValueError(str(error)) from None
 
 
+SKIP_LABEL: Final = "skip one record"
+TIME_LABEL: Final = "a time"
 RESET_FIELDS: Final = (
     Field("group", "Group", metavar="GROUP", is_needed=True, is_here=True),
     OneOf("aim", "To", (
-        Field("skip_record", "skip one record", "Skip the next record. Requires --topic TOPIC:P.",
+        Field("skip_record", SKIP_LABEL, "Skip the next record. Requires --topic TOPIC:P.",
               option="--skip-record", is_flag=True),
         Field("to_latest", "latest", "Reset to the end offset of each partition.", option="--to-latest", is_flag=True),
-        Field("to_time", "a time",
+        Field("to_time", TIME_LABEL,
               "Reset to the first record at or after this time, e.g. 2026-01-31T12:00, 'yesterday 12:00' "
               "or 2h (ago). "
               "The default time zone is UTC.", option="--to-time", metavar="TIME", read=parse_zoned_timestamp,

@@ -18,6 +18,7 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.groups.model import LagStatus
 from ktui.tui.dialogs import change_dialog
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.acls import view as access
@@ -26,7 +27,7 @@ from tests.adapters.changes.little_groups import READ, LittleGroups, with_groups
 from tests.adapters.changes.operations.test_groups import MEMBER
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import BILLING, view
+from tests.tui.made_up_groups import BILLING, detail, part, view
 from tests.tui.scripted_feed import SilentPool
 
 
@@ -118,9 +119,26 @@ async def test_nobody_is_told_to_stop_members_for_a_change_that_is_not_permitted
 async def test_what_the_form_opens_on_rewinds_nothing(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
-        assert "skip one record" in ui.line_with("To  ")
+        assert "a time" in ui.line_with("To  ")
         await ui.press("ctrl+s")
+        await ui.until(lambda: "required" in ui.text)
+        await ui.press("up", "right", "right", "ctrl+s")
         await ui.until(lambda: "Specify the partition" in ui.text)
+
+
+@pytest.mark.parametrize(
+    ("status", "target"), [(LagStatus.STALLED, "skip one record"), (LagStatus.WARNING, "a time")]
+)
+async def test_the_form_opens_on_skipping_only_for_a_stuck_partition(
+    stage: Stage, status: LagStatus, target: str
+) -> None:
+    async with on_billing(stage) as ui:
+        ui.feed.give(groups=view(details={"billing": detail("billing", part(0, 5, 9, status=status))}))
+        await ui.press("enter")
+        await opened(ui, "R")
+        assert target in ui.line_with("To  ")
+        await ui.press("left")
+        assert "earliest" in ui.line_with("To  ")
 
 
 async def test_on_a_partition_only_this_one_is_meant(stage: Stage) -> None:
@@ -187,7 +205,7 @@ async def test_offsets_are_set_to_a_time_of_the_zone_that_is_shown(stage: Stage)
     async with on_billing(stage) as ui:
         ui.app.state.times = TimeFormatter(zone=timezone(timedelta(hours=-5)))
         await opened(ui, "R")
-        await ui.press("right", "right", "tab")
+        await ui.press("tab")
         await ui.type("2025-01-31 09:00")
         await ui.press("ctrl+s")
         await ui.until(lambda: "Target: first record at or after 2025-01-31 09:00:00 UTC-05:00." in ui.text)
@@ -198,7 +216,7 @@ async def test_a_time_is_counted_from_when_it_is_sent(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         ui.feed.clocks.passed += 600
-        await ui.press("right", "right", "tab")
+        await ui.press("tab")
         await ui.type("5m ago")
         await ui.press("ctrl+s")
         sent = datetime.fromtimestamp(NOW + 300, UTC)

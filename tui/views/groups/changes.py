@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from ktui.adapters.changes.groups.reset_change import SKIP_LABEL, TIME_LABEL
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.actions.selection import Selection
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.dialogs.opening import prompt_for_change
@@ -10,10 +13,28 @@ from ktui.tui.resources.groups import SelectedGroup
 
 
 async def prompt_reset_offsets(app: DialogHost, chosen: Selection) -> None:
-    """Open the form that resets offsets, prefilled with the selected topics or partitions."""
+    """Open the form that resets offsets, prefilled with the selected topics or partitions.
+
+    Unless the selection is stuck, the form opens on a time, which the user has to enter before anything is planned.
+    """
     selected = ((topic, ",".join(map(str, chosen.partitions.get(topic, ())))) for topic in chosen.topics)
-    defaults = {"only": "; ".join(f"{topic}:{indexes}" if indexes else topic for topic, indexes in selected)}
+    defaults = {
+        "aim": SKIP_LABEL if _is_stuck(chosen, app.state.groups) else TIME_LABEL,
+        "only": "; ".join(f"{topic}:{indexes}" if indexes else topic for topic, indexes in selected),
+    }
     await prompt_for_change(app, OPERATIONS_BY_NAME["reset-offsets"], chosen, defaults)
+
+
+def _is_stuck(chosen: Selection, groups: GroupsSnapshot) -> bool:
+    """Return whether the group was diagnosed as stuck on a record, or is stalled on every selected partition."""
+    group = chosen.resource_as(SelectedGroup)
+    if group is None:
+        return False
+    detail = groups.details.get(group.name)
+    parts = () if detail is None else detail.parts or ()
+    stalled = {(part.topic, part.index) for part in parts if part.status is LagStatus.STALLED}
+    selected = {(topic, index) for topic, indexes in chosen.partitions.items() for index in indexes}
+    return bool(group.record or (selected and selected <= stalled))
 
 
 async def prompt_delete_groups(app: DialogHost, chosen: Selection) -> None:
