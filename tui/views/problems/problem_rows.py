@@ -34,6 +34,8 @@ BAR_WIDTH: Final = 36
 _DAY_S: Final = 86_400.0
 SPANS_S: Final = (300.0, 900.0, 3_600.0, 6 * 3_600.0, _DAY_S, 7 * _DAY_S)
 _MIN_TITLE_WIDTH: Final = 27
+_TITLE_MARGIN: Final = 2
+"""The extra space after the longest title, so that the title and the impact do not read as one sentence."""
 _SCROLLBAR_WIDTH: Final = 1
 _MAX_MEASURED_PROBLEMS: Final = 100
 _SINCE: Final = ColumnSpec("since", "SINCE", 8)
@@ -78,14 +80,19 @@ def _fit_columns(room: int, axis: str, title: int, impact: int, step: int) -> tu
     impact, step = max(impact, _IMPACT.narrowest_width), max(min(step, _NEXT.max_width), _NEXT.width)
     free = room - GUTTER - _SCROLLBAR_WIDTH - since.width - impact - step - 3 * GAP
     if free < name.width and room < BARS_MIN_WIDTH:
-        return columns(room, axis)
+        # The impact is repeated below the table, so it shrinks before the next step does.
+        shared = free - name.width + impact + step
+        step = max(_NEXT.width, min(step, shared - _IMPACT.narrowest_width))
+        impact = max(_IMPACT.narrowest_width, shared - step)
+        return (since, name, replace(_IMPACT, width=impact), replace(_NEXT, width=step))
     title = max(title, _MIN_TITLE_WIDTH)
     has_bars = room >= BARS_MIN_WIDTH and title + GAP + BAR_WIDTH <= free
     if has_bars:
         free -= GAP + BAR_WIDTH
+    spaced = max(title + _TITLE_MARGIN, name.width)
     return (
         since,
-        replace(name, width=min(max(title, name.width), free if has_bars else max(free, name.width))),
+        replace(name, width=min(spaced, free if has_bars else max(free, name.width))),
         replace(_IMPACT, width=impact, max_width=max(impact, _IMPACT.max_width)),
         *((ColumnSpec("bar", axis, BAR_WIDTH),) if has_bars else ()),
         replace(_NEXT, width=step),
