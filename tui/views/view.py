@@ -14,7 +14,7 @@ from textual.containers import Vertical
 from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
-from ktui.adapters.cluster.model import INTERNAL_TOPIC, ReadFailure
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, THROTTLE, ReadFailure
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.aliases import method_aliases
@@ -322,7 +322,7 @@ class View(Vertical):
             fault
             for fault in snapshot.faults
             if fault.what not in expected
-            and fault.what != INTERNAL_TOPIC
+            and fault.what not in (INTERNAL_TOPIC, THROTTLE)
             and (self.LISTS_UNSUPPORTED or not fault.is_unsupported)
         ]
 

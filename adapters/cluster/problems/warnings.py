@@ -65,4 +65,5 @@ def check_leftover_throttles(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             Severity.AMBER,
             effect=effect,
             next=SuggestedAction.CLEAR_THROTTLE,
+            reason="recovering replicas catch up slowly",
         )

@@ -1,0 +1,20 @@
+"""A leftover replication throttle is one problem, not a warning per broker on every screen."""
+
+from __future__ import annotations
+
+from ktui.adapters.cluster.model import THROTTLE, ReadFailure
+from ktui.adapters.polling.throttles import LEFTOVER_THROTTLE_MESSAGE
+from tests.tui.builders import NOW, kraft, topic
+from tests.tui.harness import console
+
+
+async def test_it_is_listed_once_with_its_impact_and_its_key() -> None:
+    faults = tuple(
+        ReadFailure(THROTTLE, f"broker {number}", LEFTOVER_THROTTLE_MESSAGE, NOW) for number in (1, 2)
+    )
+    async with console(kraft([topic("orders")], faults=faults)) as ui:
+        await ui.press("5")
+        row = ui.line_with("T remove throttle")
+        assert "leftover throttle on 2" in row
+        assert "recovering replicas" in row
+        assert "--clear-throttle" not in ui.text
