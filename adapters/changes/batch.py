@@ -20,6 +20,7 @@ from ktui.frozen import frozen
 MAX_BATCH_SIZE: Final = 50
 """The maximum number of changes in a batch. A longer plan would be confirmed without being read."""
 _MAX_LISTED_OUTCOMES: Final = 3
+_MAX_LISTED_NAMES: Final = 6
 
 
 @frozen
@@ -39,7 +40,7 @@ class ChangeBatch(Change):
     @property
     def subject(self) -> ChangeSubject:
         """Return the resources of all changes."""
-        subjects = [operation_for(change).subject(change) for change in self.changes]
+        subjects = [operation_for(change).batch_subject(change) for change in self.changes]
         return ChangeSubject(subjects[0].kind, tuple(subject.text for subject in subjects))
 
     @property
@@ -83,7 +84,7 @@ class ChangeBatch(Change):
         warned: dict[str, list[str]] = {}
         for plan in plans:
             for warning in plan.warnings:
-                warned.setdefault(warning, []).append(plan.name)
+                warned.setdefault(warning, []).append(_name(plan))
         return replace(
             plans[0],
             subject=self.subject,
@@ -130,18 +131,30 @@ def batch_or_single(changes: Sequence[Change]) -> Change:
     return changes[0] if len(changes) == 1 else ChangeBatch(tuple(changes))
 
 
+def _name(plan: ChangePlan) -> str:
+    """Return the name under which a plan is listed in its batch."""
+    return operation_for(plan.change).batch_subject(plan.change).text
+
+
 def _plan_facts(plan: ChangePlan, *, with_undo: bool) -> Iterator[str]:
     """Yield the name of a plan's resource, with its facts and optionally its undo instructions indented below."""
-    yield plan.name
+    yield _name(plan)
     yield from (f"  {fact}" for fact in plan.facts)
     if with_undo:
         yield f"  To undo: {plan.undo}"
 
 
+def _list_names(names: Sequence[str]) -> str:
+    """List consecutive changes, or only the first and the last if all of them might not fit on the screen."""
+    if len(names) <= _MAX_LISTED_NAMES:
+        return ", ".join(names)
+    return f"the {len(names)} changes from {names[0]} to {names[-1]}"
+
+
 def _stopped(batch: BatchPlan, done: int, reasons: Sequence[str]) -> ChangeOutcome:
     """Return the outcome of a batch that stopped after `done` changes, because the next one did not complete."""
-    names = [plan.name for plan in batch.plans]
+    names = [_name(plan) for plan in batch.plans]
     parts = {"Done": names[:done], "Not attempted": names[done + 1 :]}
-    notes = (f"{label}: {', '.join(part)}." for label, part in parts.items() if part)
+    notes = (f"{label}: {_list_names(part)}." for label, part in parts.items() if part)
     sentence = f"Stopped at {names[done]}, after {done} of {len(names)} changes."
     return ChangeOutcome(OutcomeState.INCOMPLETE, sentence, notes=(*reasons, *notes))

@@ -33,6 +33,7 @@ class SubjectKind(StrEnum):
     CONNECTOR = "connector"
     SCHEMA = "schema"
     TRANSACTIONAL_ID = "transactional ID"
+    LOGGER = "logger"
 
     @property
     def resource_type(self) -> str:

@@ -175,7 +175,10 @@ class ChangeExecutor:
             impact=draft.impact,
             warnings=(*self._guard.near_misses(operation.topics(change)), *draft.warnings),
             undo=draft.undo,
-            command=format_ktui_command(operation.command_args(change), self._target),
+            command=" && ".join(
+                format_ktui_command(operation.command_args(part), self._target)
+                for part in operation.split_into_commands(change)
+            ),
             kafka_command=format_kafka_command(kafka_args, self._target) if kafka_args else None,
             confirmation=operation.confirmation(change),
             refusals=(*objections, *missing, *draft.refusals),

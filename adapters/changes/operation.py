@@ -212,6 +212,14 @@ class Operation(ABC, Generic[C]):
     def subject(self, change: C) -> ChangeSubject:
         """Return the resources that the change applies to."""
 
+    def batch_subject(self, change: C) -> ChangeSubject:
+        """Return the resource that distinguishes the change from the others in a batch."""
+        return self.subject(change)
+
+    def split_into_commands(self, change: C) -> tuple[C, ...]:
+        """Split the change into parts that one `ktui` command each can make."""
+        return (change,)
+
     def topics(self, change: C) -> Collection[str]:
         """Return the topics that the change affects, which are checked against the protected patterns."""
         subject = self.subject(change)

@@ -29,7 +29,8 @@ class BatchDialog(ChangeDialog):
     def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
         """Format the plan with all names at the top, because the details may not fit on the screen."""
         target, *details = super().format_plan(plan)
-        return target, line(safe(", ".join(plan.subject.names))), *details
+        names = plan.subject.names
+        return target, *((line(safe(", ".join(names))),) if len(names) > 1 else ()), *details
 
     async def _check_allowed(self, cluster: LiveCluster) -> None:
         for change in self._batch.changes:

@@ -116,6 +116,8 @@ async def show_change_form(
     """
     title = _operation_title(operation)
     action = operation.action or title.partition(" ")[0].capitalize()
+    if len(each) > 1:
+        title = f"{title}: {len(each)} marked rows"
     targets = [{**here, **own} for own in each or ({},)]
     if not form_fields(operation, here):
         change = batch_or_single([*map(operation.build_change, targets)])

@@ -57,6 +57,12 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
         count = len(change.entries)
         return Confirmation.phrase(f"delete {count:,} ACLs", f"delete {format_count(count, 'rule')}")
 
+    def split_into_commands(self, change: DeleteAcls) -> tuple[DeleteAcls, ...]:
+        """Return one part per ACL if the ACLs, such as those marked in the console, do not fit one command."""
+        if len(acl_command_args(change.asked or change.entries)) == 1:
+            return (change,)
+        return tuple(DeleteAcls((entry,)) for entry in change.entries)
+
     def command_args(self, change: DeleteAcls) -> tuple[str, ...]:
         confirmed = ("--confirm", self.confirmation(change).expected)
         return ("acl", "delete", *acl_command_args(change.asked or change.entries)[0], *confirmed)

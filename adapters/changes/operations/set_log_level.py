@@ -118,6 +118,9 @@ class SetLogLevelOperation(Operation[SetLogLevel]):
     def subject(self, change: SetLogLevel) -> ChangeSubject:
         return ChangeSubject(SubjectKind.BROKER, (str(change.broker),))
 
+    def batch_subject(self, change: SetLogLevel) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.LOGGER, (f"{change.logger} on broker {change.broker}",))
+
     def confirmation(self, change: SetLogLevel) -> Confirmation:
         return YES
 

@@ -300,3 +300,25 @@ async def test_v_leads_to_the_schemas_where_a_registry_was_named() -> None:
             assert "v schemas" in ui.keys
             await ui.press("v")
             assert ui.app.page_stack.here == Location(ScreenName.SCHEMAS)
+
+
+async def test_a_marked_connector_is_not_paused_without_confirmation(stub: StubWorker, ui: Console) -> None:
+    await go(ui, "connectors", CAUSE)
+    await ui.press("space")
+    await go(ui, "pause-connector", "Pause a connector")
+    await ui.until(lambda: "To undo" in ui.text)
+    assert "bad   in" in ui.text
+    assert stub.changes == []
+    await ui.press("y", "e", "s", "enter")
+    await ui.until(lambda: stub.changes == ["PUT /connectors/bad/pause"])
+
+
+async def test_marked_connectors_are_deleted_by_phrase(stub: StubWorker, ui: Console) -> None:
+    stub.put("kept", "RUNNING")
+    await go(ui, "connectors", "kept")
+    await ui.press("g", "space", "space", "ctrl+d")
+    await ui.until(lambda: "bad, good" in ui.text and "The configuration is deleted" in ui.text)
+    assert "hunter2" not in ui.text
+    await ui.type("delete 2 connectors")
+    await ui.press("enter")
+    await ui.until(lambda: set(stub.connectors) == {"kept"})

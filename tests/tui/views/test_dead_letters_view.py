@@ -141,3 +141,20 @@ async def test_q_leads_from_the_letters_back_to_their_causes(little: LittleLette
         await ui.until(lambda: "dead letters with cause" in ui.text)
         await ui.press("Q")
         await ui.until(lambda: "2 dead letters, 1 cause" in ui.text)
+
+
+async def test_only_the_marked_causes_are_sent_back(little: LittleLetters, tmp_path: Path) -> None:
+    for offset, error in enumerate(("b.Timeout", "c.Invalid"), 2):
+        little.put(("orders", 1), error.encode(), ORDER)
+        little.put((DLQ, 0), error.encode(), ORDER, spring_headers("orders", 1, offset, error, "failed"))
+    async with on(little, tmp_path) as ui:
+        await ui.command(f"dlq {DLQ}")
+        await ui.until(lambda: "4 dead letters, 3 causes" in ui.text)
+        await ui.press("j", "space", "space", "K")
+        await ui.until(lambda: "Send back 2 causes" in ui.text)
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "Sends 2 dead letters" in ui.text)
+        await ui.press("y", "e", "s", "enter")
+        await ui.until(lambda: ui.app.state.changes_done == 1)
+        resent = [sent.key for sent in little.read("orders")[4:]]
+        assert resent == [b"b.Timeout", b"c.Invalid"]

@@ -4,24 +4,31 @@ from __future__ import annotations
 
 import json
 from collections.abc import AsyncIterator
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.acls.model import ScramUser
+from ktui.adapters.acls.model import AclEntry, ScramUser
+from ktui.adapters.changes.batch import ChangeBatch
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.log_level_timers import LogLevelTimers
+from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.views.acls import view as acls_view
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import with_groups
+from tests.adapters.changes.little_incidents import LittleLoggers
 from tests.adapters.changes.little_users import OLD, with_users
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import listed, view
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.views import administration
+from tests.tui.views.test_access_views import RULES
 
 GROUPS = ("billing", "dead-1", "dead-2")
 USERS = ("ann", "bob", "cat")
@@ -29,7 +36,7 @@ USERS = ("ann", "bob", "cat")
 
 class Stage:
     def __init__(self, directory: Path) -> None:
-        admin = FakeAdmin()
+        self.admin = admin = FakeAdmin()
         self.groups, self.users = with_groups(admin), with_users(admin)
         self.groups.offsets = {name: {("orders", 0): 3, ("orders", 1): 4} for name in GROUPS}
         self.users.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in USERS}
@@ -103,6 +110,7 @@ async def test_each_change_of_a_batch_is_audited(ui: Console, stage: Stage) -> N
     await mark_all_users(ui)
     await ui.press("ctrl+d")
     await confirm(ui, "ann")
+    assert "Delete a SCRAM user: 3 marked rows" in ui.text
     assert len(stage.users.users) == 3
     await ui.press(*["backspace"] * 3)
     await confirm(ui, "delete 3 users")
@@ -122,6 +130,86 @@ async def test_a_batch_stops_at_the_first_failure(ui: Console, stage: Stage) -> 
     assert "Done: ann." in ui.text
     assert "Not attempted: cat." in ui.text
     assert list(stage.users.users) == ["cat"]
+
+
+async def test_the_outcome_of_a_long_batch_names_only_the_ends(stage: Stage) -> None:
+    names = [f"user-{number:02}" for number in range(20)]
+    stage.users.users = {name: {"SCRAM-SHA-256": (8192, OLD)} for name in names}
+    operation, executor = OPERATIONS_BY_NAME["delete-user"], stage.cluster.operator
+    batch = ChangeBatch(tuple(operation.build_change({"user": name, "mechanisms": ()}) for name in names))
+    plans = await batch.plan(executor)
+    del stage.users.users["user-10"]
+    assert (await batch.apply(executor, plans)).notes[1:] == (
+        "Done: the 10 changes from user-00 to user-09.",
+        "Not attempted: the 9 changes from user-11 to user-19.",
+    )
+
+
+async def test_a_batch_stops_at_a_change_that_does_not_take_effect(ui: Console, stage: Stage) -> None:
+    await mark_all_users(ui)
+    stage.admin.takes_effect = False
+    await ui.press("ctrl+d")
+    await confirm(ui, "delete 3 users")
+    await ui.until(lambda: "Stopped at ann, after 0 of 3 changes." in ui.text)
+    assert "Not attempted: bob, cat." in ui.text
+    assert "Done" not in ui.text
+    assert "bob" not in stage.audit.read_text()
+
+
+async def test_the_cluster_is_checked_before_each_change(ui: Console, stage: Stage) -> None:
+    await mark_all_users(ui)
+    stage.admin.on_change = lambda: setattr(stage.admin, "cluster_id", "another")
+    await ui.press("ctrl+d")
+    await confirm(ui, "delete 3 users")
+    await ui.until(lambda: "Stopped at bob" in ui.text)
+    assert list(stage.users.users) == ["bob", "cat"]
+    assert "planned for cluster" in stage.audit.read_text().splitlines()[-1]
+
+
+async def test_marked_acls_are_deleted_and_all_copied_as_commands(
+    ui: Console, stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    acls = [replace(RULES[0], principal=f"User:{name}", name=f"{name}-topic") for name in USERS]
+    stage.groups.rules = list(acls)
+
+    async def fetch_acls(_: object) -> tuple[AclEntry, ...]:
+        return tuple(stage.groups.rules)
+
+    monkeypatch.setattr(acls_view, "fetch_acls", fetch_acls)
+    await ui.command("acls")
+    await ui.until(lambda: "cat-topic" in ui.text)
+    await ui.press("space", "space", "ctrl+d")
+    await ui.until(lambda: "To undo" in ui.text)
+    await ui.press("ctrl+y")
+    commands = ui.app.clipboard.split(" && ")
+    for name, command in zip(("ann", "bob"), commands, strict=True):
+        assert f"{name}-topic" in command
+        assert f"--confirm User:{name}" in command
+    await confirm(ui, "delete 2 ACLs")
+    await ui.until(lambda: ui.app.state.changes_done == 1)
+    assert stage.groups.rules == acls[2:]
+
+
+async def test_marked_loggers_are_listed_by_name(ui: Console, stage: Stage) -> None:
+    loggers = LittleLoggers(stage.admin)
+    stage.cluster.log_level_timers = LogLevelTimers(stage.cluster.operator)
+    await ui.command("log-levels 1")
+    await ui.until(lambda: "kafka.request.logger" in ui.text)
+    await ui.command("filter kafka.")
+    await ui.press("asterisk", "e")
+    await ui.until(lambda: "2 loggers" in ui.text)
+    await ui.press("tab", "backspace", "ctrl+s")
+    await ui.until(lambda: "To undo" in ui.text)
+    assert "2 loggers   in" in ui.text
+    assert "kafka.request.logger on broker 1, kafka.log on broker 1" in ui.text
+    await confirm(ui, "yes")
+    await ui.until(lambda: ui.app.state.changes_done == 1)
+    assert loggers.levels == {
+        "root": "INFO",
+        "kafka": None,
+        "kafka.log": "DEBUG",
+        "kafka.request.logger": "DEBUG",
+    }
 
 
 async def test_a_command_for_one_row_refuses_several(ui: Console) -> None:

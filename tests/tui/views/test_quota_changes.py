@@ -159,3 +159,28 @@ async def test_a_quota_is_not_taken_for_its_user(quotas: LittleQuotas, tmp_path:
         await ui.press("enter")
         await ui.until(lambda: "Delete a SCRAM user" in ui.text)
         assert ui.line_with("User *").rstrip(" │").endswith(">"), "asked for"
+
+
+async def test_marked_quotas_keep_their_own_entities(quotas: LittleQuotas, tmp_path: Path) -> None:
+    others = ((("client-id", "alice"),), (("user", None),))
+    quotas.quotas |= {entity: {"consumer_byte_rate": 1e6} for entity in others}
+    before = {entity: dict(limits) for entity, limits in quotas.quotas.items()}
+    async with on_quotas(quotas, tmp_path, size=(100, 50)) as ui:
+        await ui.press("asterisk")
+        await opened(ui, "e")
+        await ui.type("7M")
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "To undo" in ui.text)
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: ui.app.state.changes_done == 1 and not ui.app.has_dialog)
+        assert quotas.quotas == {
+            entity: limits | {"producer_byte_rate": 7e6} for entity, limits in before.items()
+        }
+        await ui.command("filter alice")
+        await ui.press("asterisk", "ctrl+d")
+        await ui.until(lambda: "To undo" in ui.text)
+        await ui.type("delete 2 quotas")
+        await ui.press("enter")
+        await ui.until(lambda: ui.app.state.changes_done == 2)
+        assert list(quotas.quotas) == [(("user", None),)]

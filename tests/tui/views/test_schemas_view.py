@@ -199,3 +199,29 @@ async def test_a_subject_is_deleted_by_a_key_behind_its_name(cluster: SimpleName
             await ui.until(lambda: "Deleted orders-value permanently." in ui.text)
             await ui.pass_time(1)
             await ui.until(lambda: "The registry has no subjects." in ui.text)
+
+
+async def test_marked_subjects_get_a_level_and_are_deleted(cluster: SimpleNamespace) -> None:
+    with LivingRegistry() as server:
+        for name in ("a-value", "b-value", "c-value"):
+            server.add(name, order())
+        async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:
+            await go_to_schemas(ui, "BACKWARD")
+            for done, (keys, phrase, method) in enumerate(
+                (
+                    (("e", "left", "ctrl+s"), "yes", "PUT"),
+                    (("ctrl+d", "ctrl+s"), "delete 2 schemas", "DELETE"),
+                ),
+                1,
+            ):
+                server.changes.clear()
+                await ui.press("g", "j", "space", "space", keys[0])
+                await ui.until(lambda: "2 subjects" in ui.text)
+                assert "For all subjects" not in ui.text
+                await ui.press(*keys[1:])
+                await ui.until(lambda: "b-value, c-value" in ui.text and "To undo" in ui.text)
+                await ui.type(phrase)
+                await ui.press("enter")
+                await ui.until(lambda done=done: ui.app.state.changes_done == done and not ui.app.has_dialog)
+                sent = [(change.split()[0], change.rpartition("/")[2]) for change in server.changes]
+                assert sent == [(method, "b-value"), (method, "c-value")]

@@ -1,7 +1,7 @@
 """The console commands that change connectors.
 
 Pause, resume and restart are applied immediately, because they are harmless or reversible. The other changes
-open a dialog, and so does any change to several marked connectors.
+open a dialog, and so does any change to marked connectors.
 """
 
 from __future__ import annotations
@@ -10,7 +10,8 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.changes.batch import batch_or_single
+from ktui.adapters.changes.batch import ChangeBatch, batch_or_single
+from ktui.adapters.changes.change import NO_CONFIRMATION
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
 from ktui.adapters.changes.operations.create_connector import CreateConnector
 from ktui.adapters.changes.operations.delete_connector import DeleteConnector
@@ -66,7 +67,7 @@ def _immediate_command(
 
     async def change(app: DialogHost, selection: Selection) -> None:
         """Plan and apply the change, then report its outcome in a notification."""
-        if len(selection.marked) > 1:
+        if selection.marked:  # Even a single marked connector may have scrolled off the screen.
             await _confirmed_command(create_change, action)(app, selection)
             return
         selected = _selected_connector(selection)
@@ -97,8 +98,11 @@ def _confirmed_command(create_change: ConnectorChangeFactory, action: str) -> Co
             return [create_change(worker_at(cluster.target, one.connect), one.name) for one in connectors]
 
         title = f"{action} a connector" if len(connectors) == 1 else f"{action} {len(connectors)} connectors"
+        changes = await run_on_feed(app.state.feed, create_changes)
+        # A batch always requires a confirmation, which a single pause, resume or restart does not.
+        needs_batch = operation_for(changes[0]).confirmation(changes[0]) == NO_CONFIRMATION
         await show_change(
-            app, batch_or_single(await run_on_feed(app.state.feed, create_changes)), title, action
+            app, ChangeBatch(tuple(changes)) if needs_batch else batch_or_single(changes), title, action
         )
 
     return change

@@ -23,11 +23,11 @@ async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
     """Open the form that sets the compatibility level of the selected subject."""
     registry, subject = _registry_and_subject(app, chosen)
     level = await call_registry(lambda: registry.subject_compatibility(subject)) or INHERITED
-    fixed_values = {"registry": registry, "subject": subject}
-    title, each = (
-        f"Set the compatibility level: {_subjects_text(chosen)}",
-        [one.values for one in chosen.marked],
-    )
+    fixed_values: dict[str, object] = {"registry": registry, "subject": subject}
+    if chosen.marked:  # "For all subjects" would read as "all marked subjects", but sets the global level.
+        fixed_values["is_for_all"] = False
+    title = f"Set the compatibility level: {_subjects_text(chosen)}"
+    each = [one.values for one in chosen.marked]
     await show_change_form(
         app, SetCompatibilityOperation(), fixed_values, title, offered={"rule": level}, each=each
     )
