@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
 _FORMULA_PREFIXES: Final = ("=", "+", "-", "@")
+_NEGATIVE_INTEGER: Final = re.compile(r"-[1-9][0-9]{0,18}")
 _NEEDS_QUOTES: Final = frozenset(',"\r\n')
 
 
@@ -24,6 +26,11 @@ def csv_line(cells: Iterable[object]) -> str:
 def looks_like_formula(text: str) -> bool:
     """Return whether a spreadsheet would evaluate a cell that contains this text."""
     return text.startswith(_FORMULA_PREFIXES)
+
+
+def config_csv_value(value: object) -> object:
+    """Return a negative config value as a number, so that `retention.ms=-1` is not escaped as a formula."""
+    return int(value) if isinstance(value, str) and _NEGATIVE_INTEGER.fullmatch(value) else value
 
 
 def _cell_text(value: object) -> str:

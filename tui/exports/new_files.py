@@ -2,10 +2,19 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from ktui.tui.text.sanitise import safe
+
+
+def open_private(path: str, flags: int) -> int:
+    """Open a file that only its owner can read, because exports can hold records, configs and ACLs.
+
+    Pass this function to `open` as its `opener`.
+    """
+    return os.open(path, flags, 0o600)
 
 
 def write_new_files(stem: str, contents: Mapping[str, Iterable[str]], what: str = "") -> str:
@@ -18,7 +27,7 @@ def write_new_files(stem: str, contents: Mapping[str, Iterable[str]], what: str 
     for extension, parts in contents.items():
         path = Path(f"{stem}.{extension}")
         try:
-            with path.open("x", encoding="utf-8") as file:
+            with open(path, "x", encoding="utf-8", opener=open_private) as file:
                 file.writelines(parts)
         except OSError as error:
             return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."

@@ -13,8 +13,9 @@ from time import perf_counter
 from typing import Final
 
 from ktui.tui.cells.values import Timestamp, cell_value
-from ktui.tui.exports.csv_table import csv_lines
+from ktui.tui.exports.csv_table import config_csv_value, csv_lines
 from ktui.tui.exports.event_json import format_timestamp
+from ktui.tui.exports.new_files import open_private
 from ktui.tui.lists.slices import BUDGET_S
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
@@ -22,6 +23,8 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec
 
 _LINES_PER_WRITE: Final = 2_000
+_CONFIG_VALUE_FIELD: Final = "value"
+"""The column that identifies a table of topic, broker or connector configs."""
 
 
 def field_name(column: ColumnSpec) -> str:
@@ -33,6 +36,8 @@ def table_lines(rows: RowModel, columns: Sequence[ColumnSpec], file_format: str)
     """Yield the lines of a `csv` file with a header, or of a `json` array with one object per row."""
     names, records = [field_name(column) for column in columns], _records(rows, columns)
     if file_format == "csv":
+        if _CONFIG_VALUE_FIELD in names:
+            records = ([*map(config_csv_value, values)] for values in records)
         yield from csv_lines(names, records)
         return
     yield "["
@@ -66,7 +71,7 @@ async def export_table(
     is_partial = False
     try:
         with await asyncio.to_thread(
-            path.open, "x", encoding="utf-8", errors="backslashreplace", newline=""
+            open, path, "x", encoding="utf-8", errors="backslashreplace", newline="", opener=open_private
         ) as file:
             is_partial, pending = True, list[str]()
             deadline = perf_counter() + BUDGET_S

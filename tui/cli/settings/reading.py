@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from typing import Final
 
@@ -18,10 +17,10 @@ from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
+from ktui.tui.exports.csv_table import config_csv_value
 from ktui.tui.text.sanitise import safe
 
 _CSV_COLUMNS: Final = ("name", "value", "source", "sensitive", "read_only")
-_NEGATIVE_INTEGER: Final = re.compile(r"-[1-9][0-9]{0,18}")
 
 
 async def show_configs(
@@ -95,9 +94,7 @@ def _config_document(value: ConfigValue, *, is_documented: bool) -> dict[str, ob
 
 
 def _csv_entry(entry: dict[str, object]) -> dict[str, object]:
-    """Return the entry with a negative value as a number, so that `retention.ms=-1` is not escaped as a formula."""
-    text = str(entry["value"])
-    return entry | {"value": int(text)} if _NEGATIVE_INTEGER.fullmatch(text) else entry
+    return entry | {"value": config_csv_value(entry["value"])}
 
 
 def _config_row(value: ConfigValue, *, is_documented: bool) -> tuple[str, ...]:

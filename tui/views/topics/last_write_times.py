@@ -33,7 +33,7 @@ class LastWrites:
             return TextRun(UNKNOWN, Tone.MUTED)
         at = self.at_ms[topic]
         if at is None:
-            return TextRun(NO_RECORD, Tone.MUTED)
+            return time_cell(NO_RECORD, None)
         return time_cell(self.times.short(at / 1_000, self.now), at / 1_000)
 
     def newest_first_rank(self, topic: str, rate: float | None) -> int | None:
