@@ -98,6 +98,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     CSS_PATH = "ktui.tcss"
     TITLE = "ktui"
     BINDINGS: ClassVar[list[BindingType]] = bindings()
+    _unhandled_key: str | None = None
     COMMANDS = {_load_command_provider, _load_topic_provider}  # noqa: RUF012
     HORIZONTAL_BREAKPOINTS = [(0, "-too-narrow"), (MIN_SIZE.width, "-wide-enough")]  # noqa: RUF012 - declared so
     VERTICAL_BREAKPOINTS = [(0, "-too-low"), (MIN_SIZE.height, "-high-enough")]  # noqa: RUF012
@@ -367,6 +368,26 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             for command in COMMANDS
         }
         return any(keys & bound[name] and self.dispatch.handles_key(other) for other, keys in bound.items())
+
+    def on_key(self, event: events.Key) -> None:
+        """Arrange to explain a key on a page if no binding takes it. Textual checks the bindings after this."""
+        is_typing = self.filter_bar.is_open or self.command_bar.is_open
+        if not (is_typing or self.has_dialog) and (event.is_printable or event.key.startswith("ctrl+")):
+            is_visible = event.is_printable and event.key != "space"
+            self._unhandled_key = event.character if is_visible else event.key
+            self.call_next(self._explain_unhandled_key)
+
+    async def run_action(self, *args: Any, **kwargs: Any) -> bool:
+        """Run the action of a binding, and note that its key was handled."""
+        if was_handled := await super().run_action(*args, **kwargs):
+            self._unhandled_key = None
+        return was_handled
+
+    def _explain_unhandled_key(self) -> None:
+        if key := self._unhandled_key:
+            self.remark(
+                f"No command is bound to {key} here. Press {self.state.key('help')} to list the keys."
+            )
 
     @on(BigTable.Selected)
     def _explain_unopened_row(self) -> None:

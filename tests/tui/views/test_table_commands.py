@@ -2,14 +2,23 @@
 
 from __future__ import annotations
 
+import csv
 import json
+import stat
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.secret import Secret
+from ktui.tui.exports.table_file import table_lines
 from ktui.tui.lists import ordering
+from ktui.tui.text import setting_rows
+from ktui.tui.views.connectors import page_rows
+from ktui.tui.views.topics.last_write_times import LastWrites
+from ktui.widgets.tables.rows import TupleModel
 from tests.tui.builders import GIB, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import listed, view
@@ -52,9 +61,33 @@ async def test_the_key_saves_a_screenshot_and_a_csv_file_without_formulas() -> N
         names = [line.partition(",")[0] for line in (await exported(ui, "csv")).splitlines()]
         assert names == ["group", "'=cmd()", " padded"]
         assert {path.suffix for path in exported_files()} == {".svg", ".txt", ".csv"}
+        assert {stat.S_IMODE(path.stat().st_mode) for path in exported_files()} == {0o600}
         await ui.command("export csv")
         await ui.until(lambda: any("File exists" in note.message for note in ui.app._notifications))
         assert "'=cmd()" in await exported(ui, "csv")
+
+
+def test_configs_are_exported_with_negative_numbers_and_without_secrets() -> None:
+    configs = [
+        ConfigValue("retention.ms", "-1", ConfigSource.TOPIC, False, False),
+        ConfigValue("ssl.key.password", "hunter2", ConfigSource.TOPIC, True, False),
+    ]
+    connector = {"offset": "-1", "password": Secret("hunter2"), "query": "-1+2"}
+    for rows, columns, expected in (
+        (setting_rows.config_rows(configs, bool), setting_rows.COLUMNS, ["-1", setting_rows.HIDDEN]),
+        (
+            page_rows.setting_rows(connector, bool),
+            page_rows.SETTING_COLUMNS,
+            ["-1", str(Secret("")), "'-1+2"],
+        ),
+    ):
+        model = TupleModel(rows)
+        assert [row["value"] for row in csv.DictReader(table_lines(model, columns, "csv"))] == expected
+        assert "hunter2" not in "".join(table_lines(model, columns, "json"))
+
+
+def test_an_empty_topic_has_no_last_write_time() -> None:
+    assert LastWrites({"orders": None}).cell("orders", 0).value is None
 
 
 @pytest.mark.thorough
@@ -93,9 +126,18 @@ async def test_a_key_that_does_nothing_says_why() -> None:
             ("S", "The table is in its default order. Press s to choose a sort column."),
             ("R", ":reset-offsets is not available here. Go to :groups and select a consumer group."),
             ("full_stop", ":step works only in a replay."),
+            ("tilde", "No command is bound to ~ here. Press ? to list the keys."),
         ):
             await ui.press(key)
             assert [note.message for note in ui.app._notifications] == [message]
+
+
+async def test_keys_that_work_are_not_reported_as_unbound() -> None:
+    async with console(small()) as ui:
+        await ui.press(
+            "3", "j", "k", "G", "g", "space", "u", "s", "slash", "tilde", "escape", "question_mark", "q"
+        )
+        assert not ui.app._notifications
 
 
 async def test_a_key_that_two_commands_share_runs_the_one_that_applies() -> None:
