@@ -59,6 +59,8 @@ class Selection:
     is_marked: bool = False
     marked: tuple[Resource, ...] = ()
     """The marked resources of the same type as `thing`, which is the first of them."""
+    marked_configs: tuple[str, ...] = ()
+    """The keys of the marked configs of one topic or broker."""
 
     @property
     def topic(self) -> str | None:

@@ -44,6 +44,13 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
             f"Press {app.state.key('unmark')} to clear the marks."
         )
         return
+    if chosen.marked_configs and command.name != "edit-config":
+        # Otherwise, the key that deletes marked rows elsewhere would offer to delete the topic.
+        app.refuse(
+            f"Configs are marked, but {command.display_name} does not apply to configs. Press "
+            f"{app.state.key('edit-config')} to change them, or {app.state.key('unmark')} to clear the marks."
+        )
+        return
     if command.opens:
         module, _, name = command.opens.rpartition(".")
         try:

@@ -33,8 +33,6 @@ from tests.tui.harness import Console
 from tests.tui.views.filled_console import SUBJECTS, exported_files, filled_console
 
 ONE_AT_A_TIME: Final = {
-    "topic/configuration": "the form edits the config under the cursor",
-    "broker-settings": "the form edits the config under the cursor",
     "problems": "each problem has a different remedy",
     "transactions": "each transaction needs its own verdict and confirmation",
     "why": "each cause has a different remedy",
@@ -233,7 +231,9 @@ async def check_marking(table: Table) -> None:
     if table.name != "may-stop":  # Its marks select the nodes to check together.
         selection = view.current_selection()
         chosen = sum(map(len, selection.partitions.values())) or len(selection.topics)
-        assert (len(view.marked_resources()) or (selection.is_marked and chosen)) == len(listed)
+        assert (
+            len(view.marked_resources() or selection.marked_configs) or (selection.is_marked and chosen)
+        ) == len(listed)
     await ui.press("u")
     assert not view.marks
 

@@ -17,6 +17,9 @@ from ktui.adapters.changes.log_level_timers import LogLevelTimers
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.polling import topic_details
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.views.acls import view as acls_view
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -240,3 +243,27 @@ async def test_a_config_is_changed_on_all_marked_brokers(tmp_path: Path) -> None
             if configs.get("log.retention.ms") == "7"
         }
         assert changed == {"1", "2"}
+
+
+async def test_marked_configs_are_reset_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    stage = administration.Stage(tmp_path)
+    overrides = {"max.message.bytes": "9", "retention.ms": "1000", "segment.ms": "5"}
+    stage.little.topics["payments"] = dict(overrides)
+
+    async def fetch_details(*_: object, **__: object) -> topic_details.TopicDetails:
+        configs = (
+            ConfigValue(name, value, ConfigSource.TOPIC, False, False) for name, value in overrides.items()
+        )
+        return topic_details.TopicDetails({}, {}, None, tuple(configs), ())
+
+    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch_details)
+    async with console(small(), cluster=stage.cluster, size=(100, 40)) as ui:
+        await ui.app.dispatch.go(Location("topic", "payments", aspect="configuration"))
+        await ui.until(lambda: "segment.ms" in ui.text)
+        await ui.press("space", "space", "ctrl+d")
+        await ui.until(lambda: any("Configs are marked" in note.message for note in ui.app._notifications))
+        await ui.press("e")
+        await ui.until(lambda: "Reset 2 configs" in ui.text)
+        await confirm(ui, "yes")
+        await ui.until(lambda: ui.app.state.changes_done == 1)
+        assert stage.little.topics["payments"] == {"segment.ms": "5"}

@@ -45,9 +45,13 @@ class BrokerSettingsView(TableView):
             ("SOURCE", "a dynamic override, server.properties or the default"),
             ("UPDATE", "whether a change is dynamic or requires a restart"),
         ),
-        (("open", "show a config's description and sources"), ("edit-config", "edit a dynamic config")),
+        (
+            ("open", "show a config's description and sources"),
+            ("edit-config", "edit a dynamic config, or reset several marked ones"),
+        ),
     )
     COLUMNS = broker_settings.COLUMNS
+    CAN_MARK = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -63,7 +67,7 @@ class BrokerSettingsView(TableView):
     def show_location(self, place: Location) -> None:
         """Show the configs of the location's broker and reload them."""
         if isinstance(place.subject, int) and place.subject != self._broker:
-            self._broker, self._reader.error = place.subject, None
+            self._broker, self._reader.error, self.marks = place.subject, None, frozenset()
         self._reader.invalidate()
         super().show_location(place)
 
@@ -129,9 +133,10 @@ class BrokerSettingsView(TableView):
             self.app.push_screen(ConfigDetails(self.state, ConfigOwner.broker(self._broker), value))
 
     def current_selection(self) -> Selection:
-        """Return the broker and the config under the cursor as the selection."""
+        """Return the broker, the config under the cursor and the marked configs."""
         key = self.table.cursor_key
         return Selection(
             thing=SelectedBroker(self._broker),
             setting=key if isinstance(key, str) else None,
+            marked_configs=tuple(sorted(map(str, self.effective_marks))),
         )

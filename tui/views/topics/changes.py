@@ -25,7 +25,7 @@ from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.form_flow import run_form_flow
-from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost
+from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
 from ktui.tui.dialogs.records.produce_form import ProduceForm
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.views.messages import Navigate, TopicGone
@@ -126,7 +126,7 @@ async def recreate(app: DialogHost, chosen: Selection) -> None:
 
 
 async def edit_config(app: DialogHost, chosen: Selection) -> None:
-    """Open the form that edits the configs of the selected broker or topics, and then show the plan."""
+    """Open the form that edits the configs of the selected broker or topics, or reset several marked configs."""
     owners = _config_owners(chosen)
     if not owners:
         app.refuse("Select a topic or broker to edit its configs.")
@@ -135,6 +135,14 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
         kind = "brokers" if chosen.marked else "topics"
         app.refuse(f"{len(owners)} {kind} are marked, but at most {MAX_BULK_TOPICS} can be changed at once.")
         return
+    if len(keys := chosen.marked_configs) > 1:
+        await show_change(app, build_config_change(owners, {}, keys), f"Reset {len(keys)} configs", "Reset")
+    else:
+        await _run_config_form(app, chosen, owners)
+
+
+async def _run_config_form(app: DialogHost, chosen: Selection, owners: tuple[ConfigOwner, ...]) -> None:
+    """Show the form for the configs of `owners`, and then the plan."""
     known = await _fetch_configs(app.state, owners[0])
 
     async def build_change(values: Mapping[str, str]) -> Change:
@@ -161,7 +169,7 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
 
     def form() -> EditConfigForm:
         """Create the config form."""
-        return EditConfigForm(owners, known, chosen.setting)
+        return EditConfigForm(owners, known, next(iter(chosen.marked_configs), chosen.setting))
 
     await run_form_flow(app, form, build_change, title="Change a config", action="Change")
 

@@ -19,6 +19,7 @@ class ConfigurationTab(TopicTab):
 
     NAME = "configuration"
     COLUMNS = configuration.COLUMNS
+    CAN_MARK = True
 
     def draw(self, topic: Topic | None) -> None:
         """Show the configs that match the filter, or the reason why they are unavailable."""
@@ -59,9 +60,13 @@ class ConfigurationTab(TopicTab):
                 )
 
     def chosen(self) -> Selection:
-        """Return the topic and the config under the cursor."""
+        """Return the topic, the config under the cursor and the marked configs."""
         key = self.table.cursor_key
-        return Selection(topics=(self.topic_name,), setting=key if isinstance(key, str) else None)
+        return Selection(
+            topics=(self.topic_name,),
+            setting=key if isinstance(key, str) else None,
+            marked_configs=tuple(sorted(map(str, self.marks))),
+        )
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the failures to read the topic's details."""
