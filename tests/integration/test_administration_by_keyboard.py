@@ -136,7 +136,7 @@ def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
         assert real.throttles() != {}
         terminal.wait_for("No reassignments are in progress", PATIENCE_S)
         terminal.press("T")
-        answer(terminal, "throttle", "yes", "Removed the throttle")
+        answer(terminal, "bytes per second → none", "yes", "Removed the throttle")
         assert (real.throttles(), real.client.settings("slow")) == ({}, {})
     operations = [line["operation"] for line in real.audit() if line["phase"] == "intent"]
     assert operations == [
