@@ -46,7 +46,10 @@ def may_block(versions: Mapping[int, VersionRange], request: RawRequest) -> bool
     if request.api_key not in _IN_MEMORY:
         return request.api_key in _CALL_ZOOKEEPER
     wire = WireReader(request.body, is_flexible=request.is_flexible)
-    is_one_broker = wire.array_length(item_bytes=1) == 1 and wire.take(1) in _IN_MEMORY[request.api_key]
+    try:
+        is_one_broker = wire.array_length(item_bytes=1) == 1 and wire.take(1) in _IN_MEMORY[request.api_key]
+    except ValueError:  # An unreadable body does not prove that the request is served from memory.
+        return True
     return not is_one_broker
 
 
