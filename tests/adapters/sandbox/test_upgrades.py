@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
 from pathlib import Path
 
@@ -11,7 +12,7 @@ from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import with_controller, with_node_version, without_zookeeper
 from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.spec import SandboxMode
-from ktui.adapters.sandbox.state import SandboxState, load_state, save_state
+from ktui.adapters.sandbox.state import STATE_FILE, SandboxState, load_state, save_state
 from ktui.tui.cli.sandboxes.choice import SandboxOptions, build_sandbox_spec
 from tests.adapters.sandbox.test_properties import FOLDER, read, state_of
 
@@ -32,6 +33,18 @@ def test_each_role_has_its_own_properties_and_keeps_them(tmp_path: Path) -> None
     save_state(tmp_path, state)
     assert load_state(tmp_path) == state
     assert build_sandbox_spec(SandboxOptions(data_dir=tmp_path)).broker_properties == {"a": "broker"}
+
+
+def test_a_state_file_without_the_upgrade_fields_still_opens(tmp_path: Path) -> None:
+    state = state_of(SandboxMode.KRAFT, brokers=1, controllers=1)
+    save_state(tmp_path, state)
+    raw = json.loads((tmp_path / STATE_FILE).read_text())
+    for key in ("broker_properties", "controller_properties", "release_version", "has_static_quorum"):
+        del raw[key]
+    for node in raw["nodes"]:
+        del node["is_migrated"], node["kafka_version"]
+    (tmp_path / STATE_FILE).write_text(json.dumps(raw))
+    assert load_state(tmp_path) == state
 
 
 @pytest.mark.parametrize(
