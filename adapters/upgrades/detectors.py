@@ -25,7 +25,7 @@ from ktui.adapters.upgrades.levels import (
     pending_updates,
     protocol_level,
 )
-from ktui.adapters.upgrades.route import has_migration_started, is_metadata_copied
+from ktui.adapters.upgrades.route import has_migration_started, is_metadata_copied, remaining_steps
 from ktui.adapters.zookeeper.decode import parse_migration_node
 from ktui.frozen import frozen
 
@@ -35,8 +35,12 @@ DYNAMIC: Final = frozenset({ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT})
 _PROTOCOL: Final = "inter.broker.protocol.version"
 _MIN_MIGRATION_LEVEL: Final = 13
 """3.6-IV1, which introduced the metadata transactions that the copy uses."""
+_MIN_CONTROLLER_REGISTRATION_LEVEL: Final = 15
+"""3.7-IV0, from which controllers register the feature levels that they support."""
 _MIN_JBOD_LEVEL: Final = 17
 """3.7-IV2, which introduced multiple log directories in KRaft."""
+_FIRST_WITH_TIMESTAMP_LIMIT: Final = Release(3, 6)
+_JWKS_URL: Final = "sasl.oauthbearer.jwks.endpoint.url"
 _MAX_SHOWN_VALUE: Final = 80
 _MAX_LISTED_TOPICS: Final = 3
 _LOWEST_REQUEST_VERSIONS: Final = {
@@ -135,9 +139,19 @@ def lagging_controllers(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
         yield Match(f"controller {controller} is down or not caught up", {"controller": controller})
 
 
-def unreachable_controllers(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
-    for controller in sorted(facts.unreachable_voters - facts.lagging_voters):
-        yield Match(f"ktui cannot connect to controller {controller}", {"controller": controller})
+def unreachable_controllers(facts: UpgradeFacts, target: Release) -> Iterator[Match]:
+    """Yield the controllers that ktui could not query, unless the finalized level proves that they are done."""
+    steps = remaining_steps(facts, target)
+    if steps or facts.finalized.get(METADATA_VERSION, 0) <= LEVELS[BRIDGE]:
+        reported_as_down = facts.lagging_voters if steps else frozenset()
+        for controller in sorted(facts.unreachable_voters - reported_as_down):
+            yield Match(f"ktui cannot connect to controller {controller}", {"controller": controller})
+
+
+def unverifiable_controllers(facts: UpgradeFacts, target: Release) -> Iterable[Match]:
+    """Return the unreachable controllers if Kafka cannot verify their releases either."""
+    level = facts.finalized.get(METADATA_VERSION, _MIN_CONTROLLER_REGISTRATION_LEVEL)
+    return unreachable_controllers(facts, target) if level < _MIN_CONTROLLER_REGISTRATION_LEVEL else ()
 
 
 # The migration
@@ -152,9 +166,13 @@ def brokers_before_bridge(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
 def wrong_protocol_versions(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
     """Yield the ZooKeeper-mode brokers whose protocol version is not the controllers', or too old to migrate."""
     quorum_level = facts.finalized.get(METADATA_VERSION)
+    if not has_migration_started(facts) and facts.oldest_release < BRIDGE:
+        return  # Raising one broker's version would cut it off from the brokers that are not upgraded yet.
+    if quorum_level is None and is_metadata_copied(facts):
+        return  # The controllers have accepted the version, and it must not change during the migration.
     for broker in facts.zookeeper_brokers:
         value = broker.value(_PROTOCOL)
-        if value is None or (broker.release < BRIDGE and not has_migration_started(facts)):
+        if value is None:
             continue
         required = max(quorum_level or LEVELS.get(broker.release, 0), _MIN_MIGRATION_LEVEL)
         if protocol_level(value) != required:
@@ -196,10 +214,27 @@ def controllers_not_migrating(facts: UpgradeFacts, _: Release) -> Iterator[Match
 
 
 def brokers_in_zookeeper_mode(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
-    """Yield the brokers that are still in ZooKeeper mode, once the migration has started."""
+    """Yield the brokers that are still in ZooKeeper mode or may be, once the migration has started."""
     if has_migration_started(facts):
         for broker in facts.zookeeper_brokers:
             yield _node_match(broker, "is still in ZooKeeper mode")
+    if is_metadata_copied(facts):
+        migration = facts.snapshot.migration
+        registered = migration.zookeeper_brokers if migration else ()
+        down = (broker for broker in _down_broker_ids(facts) if _replica_count(facts, broker))
+        for unseen in sorted(
+            {*registered, *down, *facts.silent_brokers} - {node.id for node in facts.brokers}
+        ):
+            detail = f"broker {unseen} did not respond, and may still be in ZooKeeper mode"
+            yield Match(detail, {"broker": unseen})
+
+
+def unconfirmed_migration(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
+    """Yield a match if ktui was given ZooKeeper, and only an unreachable controller could still be using it."""
+    is_running = facts.zookeeper_brokers or any(node.versions.is_migrating for node in facts.controllers)
+    is_possible = facts.reads_zookeeper and facts.finalized.get(METADATA_VERSION, 0) <= LEVELS[BRIDGE]
+    if is_possible and not is_running and facts.unreachable_voters:
+        yield Match("ktui cannot ask every controller whether the migration from ZooKeeper is finalized")
 
 
 def leftover_migration_znode(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
@@ -249,7 +284,9 @@ def future_timestamps(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
     for topic, partitions in sorted(facts.future_timestamps.items()):
         detail = f"topic {topic} has timestamps over an hour ahead in {_counted(partitions, 'partition')}"
         command = _config_command(("--topic", topic), "message.timestamp.after.max.ms", str(2**63 - 1))
-        yield Match(detail, {"topic": topic}, command)
+        yield Match(
+            detail, {"topic": topic}, command if facts.oldest_release >= _FIRST_WITH_TIMESTAMP_LIMIT else ()
+        )
 
 
 def jwks_without_claims(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
@@ -259,14 +296,19 @@ def jwks_without_claims(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
             config for config in broker.configs.values() if config.source is not ConfigSource.DEFAULT
         )
         keys = {config.name for config in overrides if config.value not in ("", "false")}
-        if any(key.endswith("sasl.oauthbearer.jwks.endpoint.url") for key in keys):
+        for prefix in sorted(_prefixes(keys, _JWKS_URL)):
             for claim in ("audience", "issuer"):
-                required, opt_out = (
-                    f"sasl.oauthbearer.expected.{claim}",
-                    f"sasl.oauthbearer.allow.unverified.{claim}",
+                required = f"sasl.oauthbearer.expected.{claim}"
+                covered = _prefixes(keys, required) | _prefixes(
+                    keys, f"sasl.oauthbearer.allow.unverified.{claim}"
                 )
-                if not any(key.endswith((required, opt_out)) for key in keys):
-                    yield _node_match(broker, f"has a JWKS URL but no {required}")
+                if not any(prefix.startswith(other) or other.startswith(prefix) for other in covered):
+                    yield _node_match(broker, f"has a JWKS URL but no {prefix}{required}")
+
+
+def _prefixes(keys: Iterable[str], name: str) -> set[str]:
+    """Return the listener prefixes with which a config is set. The prefix is empty if it is set for all listeners."""
+    return {key.removesuffix(name) for key in keys if key.endswith(name)}
 
 
 def old_clients(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
@@ -300,7 +342,9 @@ def lowered_min_isr(facts: UpgradeFacts, target: Release) -> Iterator[Match]:
             outcome = f"would lower it to {min(possible)}" if possible else "may lower it to 1"
             if len(set(possible)) > 1:
                 outcome = f"may lower it to {min(possible)}"
-            command = _config_command(("--broker-defaults",), MIN_ISR, str(max(v for _, v in current)))
+            # If the brokers disagree, any cluster-wide value changes some of them at once, so the user must choose.
+            is_uniform = all(other == value for _, other in current) and len(current) == len(facts.brokers)
+            command = _config_command(("--broker-defaults",), MIN_ISR, str(value)) if is_uniform else ()
             yield _node_match(broker, f"has {MIN_ISR}={value}, and finalizing {outcome}", command)
 
 

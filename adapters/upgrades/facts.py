@@ -94,6 +94,8 @@ class UpgradeFacts:
     nodes: tuple[Node, ...]
     fenced_brokers: frozenset[int] = frozenset()
     """The brokers that are registered but not active. Kafka reports them from 4.0 on."""
+    silent_brokers: frozenset[int] = frozenset()
+    """The brokers that are active but did not respond."""
     voters: frozenset[int] = frozenset()
     lagging_voters: frozenset[int] = frozenset()
     gaps: Mapping[Evidence, str] = field(default_factory=dict)

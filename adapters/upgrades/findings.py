@@ -47,7 +47,7 @@ class Rule:
     id: str
     severity: FindingSeverity
     steps: tuple[Step, ...]
-    """The rule applies while any of these steps remains."""
+    """The rule applies while any of these steps remains. Without steps, it always applies."""
     detect: Detector
     _: KW_ONLY
     effect: str

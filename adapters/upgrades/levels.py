@@ -113,7 +113,7 @@ def pending_updates(finalized: Mapping[str, int], release: Release) -> tuple[Fea
 
 def is_reversible(updates: tuple[FeatureUpdate, ...]) -> bool:
     """Return whether Kafka would accept a downgrade to the levels from before these updates."""
-    return all(
+    return bool(updates) and all(
         _FORMAT_CHANGES.isdisjoint(range(before + 1, after + 1))
         for feature, before, after in updates
         if feature == METADATA_VERSION

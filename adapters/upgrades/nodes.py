@@ -62,6 +62,7 @@ class NodeReader:
                 *controllers,
             ),
             fenced_brokers=frozenset(broker.id for broker in cluster.brokers if broker.is_fenced),
+            silent_brokers=frozenset(broker.id for broker in active) - {broker.id for broker in brokers},
             voters=frozenset(voters),
             lagging_voters=lagging,
             gaps=self._gaps,

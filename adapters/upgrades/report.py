@@ -12,7 +12,6 @@ from ktui.adapters.upgrades.levels import BRIDGE, NEWEST, Release
 from ktui.adapters.upgrades.route import Step, remaining_steps
 from ktui.adapters.upgrades.rules import RULES
 
-UNKNOWN_RELEASE: Final = "unknown-release"
 _GAPS: Final[Mapping[Evidence, tuple[str, str]]] = {
     Evidence.NODES: ("a node did not respond", "Make the node reachable, and check again."),
     Evidence.QUORUM: (
@@ -33,14 +32,15 @@ _GAPS: Final[Mapping[Evidence, tuple[str, str]]] = {
 """The description and the fix of each kind of missing evidence."""
 
 
-def applicable_rules(facts: UpgradeFacts, target: Release) -> list[tuple[Rule, Step]]:
-    """Return the rules for the remaining route, each with the first step that it precedes."""
+def applicable_rules(facts: UpgradeFacts, target: Release) -> list[tuple[Rule, Step | None]]:
+    """Return the rules for the remaining route, each with the first step that it precedes, if any."""
     known = min(target, NEWEST)
     steps, oldest = remaining_steps(facts, known), facts.oldest_release
     return [
-        (rule, next(step for step in steps if step in rule.steps))
+        (rule, next((step for step in steps if step in rule.steps), None))
         for rule in RULES
-        if not set(steps).isdisjoint(rule.steps) and (rule.since is None or oldest < rule.since <= known)
+        if (not rule.steps or not set(steps).isdisjoint(rule.steps))
+        and (rule.since is None or oldest < rule.since <= known)
     ]
 
 
@@ -95,7 +95,7 @@ def _unknown_release_findings(facts: UpgradeFacts, target: Release) -> Iterator[
     if target > NEWEST or newer is not None:
         subject = f"Kafka {target}" if newer is None or target > NEWEST else f"the release of {newer.name}"
         yield _unknown(
-            UNKNOWN_RELEASE,
+            "unknown-release",
             f"{subject} is newer than this version of ktui knows",
             f"Only the route and the rules up to Kafka {NEWEST} were checked.",
             "Update ktui, or read Kafka's upgrade notes for the later releases.",

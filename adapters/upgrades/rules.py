@@ -32,11 +32,14 @@ RULES: Final = (
     # The migration from ZooKeeper
     Rule("zookeeper-release", _BLOCKER, (Step.START_MIGRATION,), find.brokers_before_bridge,
          effect=f"Kafka 4 has no ZooKeeper mode, and {BRIDGE} is the release to migrate on.",
-         fix=f"Upgrade the broker to Kafka {BRIDGE}, then set inter.broker.protocol.version={BRIDGE}.",
+         fix=f"Upgrade the broker to Kafka {BRIDGE}, and keep its inter.broker.protocol.version until every broker "
+             "is upgraded.",
          source=_UPGRADE_NOTES),
     Rule("protocol-version", _BLOCKER, _WHILE_MIGRATING, find.wrong_protocol_versions, needs=_BROKERS,
          effect="The controllers refuse to register the broker, so the migration never starts.",
-         fix="Set inter.broker.protocol.version to that version in the broker's file, and restart the broker.",
+         fix="Once every broker runs that release, raise inter.broker.protocol.version in the broker's file and "
+             "restart the broker. This cannot be undone. Never lower the version, or change it after the metadata "
+             "is copied.",
          source="ClusterControlManager.registerBroker; tested"),
     Rule("dead-broker", _BLOCKER, _BEFORE_COPY, find.down_brokers, needs=(Evidence.TOPICS,),
          effect="The migration waits forever for every broker ID that appears in a replica list.",
@@ -58,8 +61,9 @@ RULES: Final = (
          fix="Give the controller an ID that no broker has.", source=_MIGRATION_GUIDE),
     Rule("controller-not-migrating", _BLOCKER, _WHILE_MIGRATING, find.controllers_not_migrating,
          effect="Brokers in ZooKeeper mode receive no metadata from this controller.",
-         fix="If the migration was finalized too early, restart the remaining brokers in KRaft mode now. If the "
-             "metadata was never copied, wipe the controllers and start them with the migration enabled.",
+         fix="If the migration was finalized too early, restart the remaining brokers in KRaft mode now. Wipe the "
+             "controllers and start them with the migration enabled only if the metadata was never copied: after "
+             "the copy, wiping them loses metadata.",
          source="ActivationRecordsGenerator; tested"),
     Rule("migration-znode", _BLOCKER, _BEFORE_COPY, find.leftover_migration_znode, needs=(Evidence.ZOOKEEPER,),
          effect="The controller hangs, or assumes that the metadata has already been copied.",
@@ -69,11 +73,11 @@ RULES: Final = (
          effect="The controller cannot copy the topic, and the migration fails.",
          fix="Restart the active ZooKeeper-mode controller. Its successor assigns the missing IDs.",
          source="ZkTopicMigrationClient"),
-    Rule("control-plane-listener", _BLOCKER, _WHILE_MIGRATING,
+    Rule("control-plane-listener", _BLOCKER, (Step.MIGRATE_BROKERS,),
          BrokerSetting(("control.plane.listener.name",), mode=Mode.ZOOKEEPER), needs=_BROKERS,
          effect="KRaft does not support a control plane listener.",
-         fix="Remove the setting from the broker's file, and restart the broker.",
-         source="Kafka documentation, Differences Between KRaft mode and ZooKeeper mode"),
+         fix="Remove the setting from the broker's file before you restart the broker in KRaft mode.",
+         source=_MIGRATION_GUIDE),
     Rule("dynamic-advertised-listeners", _BLOCKER, _WHILE_MIGRATING,
          BrokerSetting(("advertised.listeners",), lambda config: config.source in DYNAMIC, Mode.ZOOKEEPER,
                        deletes=False), needs=_BROKERS,
@@ -89,6 +93,10 @@ RULES: Final = (
          effect="Do not finalize the migration yet. Kafka does not check this, and the broker would silently stop "
                 "receiving metadata.",
          fix="Once the metadata is copied, restart the broker in KRaft mode.", source="KAFKA-20960; tested"),
+    Rule("migration-unconfirmed", FindingSeverity.UNKNOWN, (), find.unconfirmed_migration, needs=(Evidence.QUORUM,),
+         effect="Keep ZooKeeper running, and do not upgrade to Kafka 4, until the migration is finalized.",
+         fix="Run the check from a host that can reach the controllers. Or verify that no controller sets "
+             "zookeeper.metadata.migration.enable, and run the check without ZooKeeper.", source=_MIGRATION_GUIDE),
     Rule("pending-deletion", _WARNING, _BEFORE_COPY, find.pending_deletions, needs=(Evidence.TOPICS,),
          effect="The topic is not copied to KRaft, and its files may stay on the brokers.",
          fix="Wait until the deletion has finished.", source="ZkTopicMigrationClient"),
@@ -128,7 +136,7 @@ RULES: Final = (
          effect="Its release is unknown, and restarting another controller may lose the quorum.",
          fix="Start the controller, and wait until it has caught up.",
          source="FeatureControlManager.reasonNotSupported"),
-    Rule("controller-unreachable", _MANUAL, (Step.COPY_METADATA, *_IN_KRAFT), find.unreachable_controllers,
+    Rule("controller-unreachable", _MANUAL, (), find.unreachable_controllers,
          effect="Its release is unknown, and so is whether it still has a migration from ZooKeeper enabled.",
          fix="Check both on the controller, or run the check from a host that can reach it. Finalize a migration "
              "before you upgrade.", source=_UPGRADE_NOTES),
@@ -161,7 +169,7 @@ RULES: Final = (
     Rule("future-timestamps", _WARNING, _BEFORE_UPGRADE, find.future_timestamps, since=_KAFKA_4,
          needs=(*_TOPICS, Evidence.TIMESTAMPS),
          effect="Kafka 4 rejects such records by default. Fix the producer's timestamps, or raise the limit.",
-         fix="Set message.timestamp.after.max.ms on the topic.", source=_UPGRADE_NOTES),
+         fix="Set message.timestamp.after.max.ms on the topic, which needs Kafka 3.6 or later.", source=_UPGRADE_NOTES),
     Rule("old-clients", _WARNING, _BEFORE_UPGRADE, find.old_clients, since=_KAFKA_4, needs=(Evidence.REQUEST_METRICS,),
          effect="Kafka 4 rejects this request version. The metric counts from the broker's start.",
          fix="Upgrade the client before the brokers.", source="KIP-896"),
@@ -203,11 +211,17 @@ RULES: Final = (
     Rule("min-isr-lowered", _BLOCKER, _BEFORE_FINALIZING, find.lowered_min_isr, needs=_BROKERS,
          effect="Enabling eligible leader replicas replaces the brokers' values with the cluster-wide value, or else "
                 "the active controller's. This weakens every topic that does not set its own.",
-         fix="Set a cluster-wide min.insync.replicas.", source="ConfigurationControlManager; tested"),
+         fix="Choose one value for all brokers, set it with `ktui config set --broker-defaults min.insync.replicas=N`, "
+             "and delete the dynamic values of single brokers.", source="ConfigurationControlManager; tested"),
     Rule("min-isr-raised", _WARNING, _BEFORE_FINALIZING, find.raised_min_isr, needs=_BROKERS,
          effect="Topics that do not set their own value would reject writes after fewer broker failures.",
          fix="Set the value that you want with `ktui config set --broker-defaults min.insync.replicas=N`.",
          source="ConfigurationControlManager"),
+    Rule("controller-release", FindingSeverity.UNKNOWN, _BEFORE_FINALIZING, find.unverifiable_controllers,
+         effect="Below metadata.version 3.7-IV0, Kafka does not verify the standby controllers' releases either. A "
+                "controller on an older release fails once the new level is finalized.",
+         fix="Run ktui from a host that can reach the controllers. Or verify each controller's release, and finalize "
+             "with kafka-features.sh.", source="FeatureControlManager.reasonNotSupported"),
     Rule("stale-registration", _BLOCKER, _BEFORE_FINALIZING, find.stale_registrations,
          effect="Every registered broker must support the new feature levels.",
          fix="Start the broker. If it is gone for good, run `ktui broker unregister ID`.",

@@ -44,8 +44,8 @@ def describe_readiness(report: UpgradeReport) -> str:
         return f"Not ready: {counted(len(blockers), 'blocker')}.{advice}"
     if unknown:
         return "Readiness is unknown, because some checks could not run."
-    if not report.steps:
-        return f"Nothing to do: the cluster has already finalized Kafka {report.target}."
     manual = {finding.id for finding in report.with_severity(FindingSeverity.MANUAL)}
     condition = f", subject to {counted(len(manual), 'manual check')}" if manual else ""
+    if not report.steps:
+        return f"Nothing to do{condition}: the cluster has already finalized Kafka {report.target}."
     return f"Ready for step 1{condition}."

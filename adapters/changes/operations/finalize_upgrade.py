@@ -45,7 +45,7 @@ from ktui.adapters.upgrades.levels import (
     pending_updates,
 )
 from ktui.adapters.upgrades.nodes import NodeReader
-from ktui.adapters.upgrades.report import UNKNOWN_RELEASE, build_report
+from ktui.adapters.upgrades.report import build_report
 from ktui.adapters.upgrades.route import Step, instruction, remaining_steps
 from ktui.frozen import frozen
 
@@ -59,6 +59,8 @@ class FinalizeUpgrade(Change):
     release_version: str
     updates: tuple[FeatureUpdate, ...] = ()
     """The levels to raise, which planning fills in."""
+    brokers: tuple[str, ...] = ()
+    """The names of the brokers that responded during planning."""
 
 
 class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
@@ -117,11 +119,12 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
         admin, target = context.admin, context.target
         reader = NodeReader(admin.client, admin.controller_client, target.bootstrap_controllers)
         facts = replace(await reader.read(), snapshot=context.snapshot)
-        updates = pending_updates(facts.finalized, parse_release(change.release_version))
-        if not updates and not facts.zookeeper_brokers:
+        release = parse_release(change.release_version)
+        updates = pending_updates(facts.finalized, release)
+        if not updates and Step.FINALIZE_MIGRATION not in remaining_steps(facts, release):
             message = f"Nothing to change: the feature levels of Kafka {change.release_version} are already finalized."
             raise NothingToDoError(message)
-        change = replace(change, updates=updates)
+        change = replace(change, updates=updates, brokers=tuple(broker.name for broker in facts.brokers))
         blockers, warnings = _objections(facts, change, partial(format_ktui_command, target=target))
         if not blockers:
             self._raise_if_refused(change, await _send(admin, change, target.timeout_s, validate_only=True))
@@ -145,6 +148,11 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
         """Raise GuardError if a blocker has appeared since planning."""
         facts = await NodeReader(admin.client, admin.controller_client).read()
         blockers, _ = _objections(facts, change, lambda arguments: join(("ktui", *arguments)))
+        # Before Kafka 4.0, a broker that goes down simply disappears from the list.
+        responding = {broker.name for broker in facts.brokers}
+        blockers += [
+            f"{name} has gone down since planning." for name in change.brokers if name not in responding
+        ]
         if blockers:
             raise GuardError(GuardName.UPGRADE_BLOCKER, f"{self.not_done_text(change)}: {blockers[0]}")
 
@@ -186,9 +194,9 @@ def _objections(
     blockers, warnings = [], []
     for finding in build_report(facts, release, format_command).findings:
         text = f"{finding.summary} Fix: {finding.fix}"
-        if finding.severity is FindingSeverity.WARNING:
+        if finding.severity in (FindingSeverity.WARNING, FindingSeverity.MANUAL):
             warnings.append(text)
-        elif finding.severity is not FindingSeverity.MANUAL and finding.id != UNKNOWN_RELEASE:
+        else:
             blockers.append(text)
     return blockers, warnings
 
@@ -208,6 +216,8 @@ def _earlier_step_sentences(facts: UpgradeFacts, step: Step, change: FinalizeUpg
 
 def _undo_text(change: FinalizeUpgrade, format_command: Callable[[tuple[str, ...]], str]) -> str:
     """Say whether the change can be undone, and how."""
+    if not change.updates:
+        return "This command does not finalize a migration from ZooKeeper. That step cannot be undone."
     if not is_reversible(change.updates):
         return (
             "This cannot be undone: the metadata format changes, so Kafka refuses a downgrade, and older releases no "

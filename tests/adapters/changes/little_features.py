@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.upgrades.builders import api_ranges
 
@@ -15,6 +16,8 @@ from tests.adapters.upgrades.builders import api_ranges
 class LittleFeatures:
     admin: FakeAdmin
     finalized: dict[str, int] = field(default_factory=lambda: {"metadata.version": 25})
+    is_migrating: bool = False
+    other_apis: dict[int, VersionRange] = field(default_factory=dict)
     fenced: set[int] = field(default_factory=set)
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
 
@@ -28,11 +31,12 @@ class LittleFeatures:
         }
 
     def _api_versions(self, _: Any) -> Mapping[str, Any]:
-        ranges = api_ranges("4.4").items()
+        ranges = (api_ranges("4.4") | self.other_apis).items()
         return {
             "api_keys": [
                 {"api_key": key, "min_version": 0, "max_version": each.highest} for key, each in ranges
             ],
+            "zk_migration_ready": self.is_migrating,
             "finalized_features_epoch": 1,
             "finalized_features": [
                 {"name": name, "min_version_level": level, "max_version_level": level}

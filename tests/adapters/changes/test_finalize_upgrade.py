@@ -10,6 +10,7 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.errors import ConfigError, GuardError, RequestError
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_features import LittleFeatures
@@ -45,6 +46,33 @@ async def test_a_blocker_that_appears_after_planning_stops_it(
     with pytest.raises(GuardError, match="broker 9 is down"):
         await executor.apply(plan, typed="4.4")
     assert not cluster.admin.link.changes
+
+
+async def test_a_broker_that_disappears_after_planning_stops_it(
+    cluster: LittleFeatures, executor: ChangeExecutor
+) -> None:
+    plan = await executor.plan(FinalizeUpgrade("4.4"))
+    cluster.admin.brokers = tuple(broker for broker in cluster.admin.brokers if broker != 2)
+    with pytest.raises(GuardError, match="broker 2 has gone down"):
+        await executor.apply(plan, typed="4.4")
+    assert not cluster.admin.link.changes
+
+
+async def test_a_running_migration_is_neither_finalized_nor_reversible(
+    cluster: LittleFeatures, executor: ChangeExecutor
+) -> None:
+    cluster.is_migrating, cluster.finalized = True, {"metadata.version": 21}
+    plan = await executor.plan(FinalizeUpgrade("3.9"))
+    assert "migration from ZooKeeper is not finalized" in plan.refusals[0].sentence
+    assert "cannot be undone" in plan.undo
+
+
+async def test_a_node_of_an_unknown_release_is_refused(
+    cluster: LittleFeatures, executor: ChangeExecutor
+) -> None:
+    cluster.other_apis[ApiKey.FETCH] = VersionRange(0, 99)
+    plan = await executor.plan(FinalizeUpgrade("4.4"))
+    assert "newer than this version of ktui" in plan.refusals[0].sentence
 
 
 async def test_a_plan_that_was_never_validated_stays_refused(

@@ -20,6 +20,7 @@ from tests.tui.builders import topic
 ORDERS = replace(topic("orders"), id=bytes(16))
 MIN_ISR_2 = {"min.insync.replicas": "2"}
 JWKS = {"listener.name.a.sasl.oauthbearer.jwks.endpoint.url": "https://user:secret@idp/keys"}
+PROTOCOL_3_7 = {"inter.broker.protocol.version": "3.7"}
 COPIED = ClusterSnapshot(migration=Migration(101, 1, 500, 0.0))
 BROKER_2_DOWN = ClusterSnapshot(
     brokers=(Broker(2, None, None, None, BrokerState.MISSING),), topics=TopicMap.of([ORDERS])
@@ -33,6 +34,10 @@ def zookeeper(settings: Mapping[str, str | None] | None = None, **others: Any) -
 
 def kraft(settings: Mapping[str, str | None] | None = None, **others: Any) -> UpgradeFacts:
     return facts(node(1, "3.9", settings), node(101), **others)
+
+
+def claims(prefix: str) -> dict[str, str]:
+    return {f"{prefix}sasl.oauthbearer.expected.{claim}": "x" for claim in ("audience", "issuer")}
 
 
 def with_topic_config(key: str, value: str) -> UpgradeFacts:
@@ -57,6 +62,10 @@ BREACHES = {
     ),
     "oversized-config": with_topic_config("leader.replication.throttled.replicas", "0:1," * 9_000),
     "do-not-finalize": facts(MIGRATING),
+    "migration-unconfirmed": facts(node(1), voters=frozenset({101}), reads_zookeeper=True),
+    "controller-release": facts(
+        node(1, "4.4", level=14), node(101, "4.4", level=14), voters=frozenset({101, 102})
+    ),
     "pending-deletion": zookeeper(
         snapshot=ClusterSnapshot(topics=TopicMap.of([replace(ORDERS, is_deleting=True)]))
     ),
@@ -130,6 +139,17 @@ def test_the_current_step(given: UpgradeFacts, target: str, step: str | None) ->
         ("segment-bytes", BREACHES["segment-bytes"], "4.0"),
         ("segment-bytes", with_topic_config("segment.bytes", "1048576"), "4.4"),
         ("protocol-version", zookeeper({"inter.broker.protocol.version": "3.9"}), "4.4"),
+        (
+            "protocol-version",
+            facts(node(1, "3.9", PROTOCOL_3_7, level=None), node(2, "3.7", level=None)),
+            "4.4",
+        ),
+        ("protocol-version", facts(node(1, "3.9", PROTOCOL_3_7, level=None), snapshot=COPIED), "4.4"),
+        ("migration-unconfirmed", kraft(reads_zookeeper=True), "4.4"),
+        ("controller-release", BREACHES["controller-unreachable"], "4.4"),
+        ("controller-unreachable", facts(node(1, "4.4", level=33), voters=frozenset({101})), "3.9"),
+        ("oauth-claims", kraft(JWKS | claims("")), "4.4"),
+        ("oauth-claims", kraft(JWKS | claims("listener.name.a.oauthbearer.")), "4.4"),
         ("migration-znode", zookeeper(migration_znode=b'{"kraft_metadata_offset": -1}'), "4.4"),
         ("old-clients", kraft(requests={1: frozenset({ClientRequests("Produce", 3)})}), "4.4"),
         ("min-isr-lowered", kraft(MIN_ISR_2), "4.0"),
@@ -153,6 +173,35 @@ def test_any_controller_may_be_the_one_that_lowers_min_isr(given: UpgradeFacts) 
     finding = report(given).findings[0]
     assert finding.detail == "broker 1 has min.insync.replicas=2, and finalizing may lower it to 1"
     assert finding.fix == "ktui config set --broker-defaults min.insync.replicas=2"
+
+
+def test_no_min_isr_command_is_offered_if_it_would_change_a_broker() -> None:
+    given = facts(node(1, "3.9", {"min.insync.replicas": "3"}), node(2, "3.9", MIN_ISR_2), node(101))
+    assert report(given).findings[0].fix.startswith("Choose one value")
+
+
+def test_the_claims_of_another_listener_do_not_count() -> None:
+    assert "oauth-claims" in ids(kraft(JWKS | claims("listener.name.b.")))
+
+
+@pytest.mark.parametrize(
+    "unseen",
+    [
+        {"snapshot": BROKER_2_DOWN},
+        {"silent_brokers": frozenset({2})},
+        {"snapshot": ClusterSnapshot(migration=Migration(101, 1, 500, 0.0, zookeeper_brokers=(2,)))},
+    ],
+    ids=["down", "silent", "registered in ZooKeeper"],
+)
+def test_a_broker_of_unknown_mode_prevents_finalizing_the_migration(unseen: dict[str, Any]) -> None:
+    findings = report(facts(node(1), node(101, is_migrating=True), **unseen)).findings
+    assert [each.about for each in findings if each.id == "do-not-finalize"] == [{"broker": 2}]
+
+
+def test_only_the_controllers_can_confirm_that_a_migration_is_over() -> None:
+    assert report(BREACHES["migration-unconfirmed"], "3.9").is_ready is None
+    assert report(facts(node(1), gaps={Evidence.QUORUM: "denied"}), "3.9").is_ready is None
+    assert ids(BREACHES["controller-unreachable"], "3.9") == {"controller-unreachable"}
 
 
 @pytest.mark.parametrize("evidence", Evidence)

@@ -64,7 +64,7 @@ def _plan_document(change: FinalizeUpgrade, plan: ChangePlan | None) -> dict[str
     return {
         "release_version": change.release_version,
         "features": [{"name": name, "from": before, "to": after} for name, before, after in change.updates],
-        "reversible": is_reversible(change.updates),
+        "reversible": plan is None or is_reversible(change.updates),
         "blockers": [] if plan is None else _blockers(plan),
         "warnings": [] if plan is None else list(plan.warnings),
     }
