@@ -240,7 +240,10 @@ async def send_to_coordinator(
 
     An existing group is found with ListGroups, because FindCoordinator can block while ZooKeeper is down.
     """
-    listed, _ = await before_change(_search_brokers(admin, name))
+    try:
+        listed, _ = await before_change(_search_brokers(admin, name))
+    except NotSupportedError:  # A server without ListGroups still answers FindCoordinator.
+        listed = None
     coordinator = None if listed is None else listed.coordinator
     return await admin.client.on_coordinator(api, name, send, coordinator=coordinator, within_s=within_s)
 
