@@ -83,7 +83,7 @@ def _read_access() -> tuple[DataAccess, ...]:
              without="no permission is required"),
         DataAccess("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
              ("status", "broker safe-to-stop"), without="shown as unknown, with the reason"),
-        DataAccess("readiness for an upgrade", (DESCRIBE_CLUSTER, CONFIGS_OF_CLUSTER, DESCRIBE_TOPIC, CONFIGS_OF_TOPIC),
+        DataAccess("upgrade readiness", (DESCRIBE_CLUSTER, CONFIGS_OF_CLUSTER, DESCRIBE_TOPIC, CONFIGS_OF_TOPIC),
              "upgrade", ("upgrade check",), without="the affected checks are reported as unknown"),
         DataAccess("feature levels", (), "", ("upgrade features",),
              without="no permission is required, but controllers may be missing without Describe on Cluster"),

@@ -30,7 +30,7 @@ from tests.tui.harness import console
         ("rf", "move", ""),
         ("reassign partitions", "move", ""),
         ("ctx", "clusters", ""),
-        ("txn", "problems", ""),
+        ("txn", "transactions", ""),
         ("restart broker", "may-stop", ""),
         ("skin light", "theme", "light"),
         ("snooze 2h", "put-off", "2h"),

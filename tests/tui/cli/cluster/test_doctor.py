@@ -78,7 +78,8 @@ def test_rights_are_told_and_what_is_not_told_is_said() -> None:
     assert told == [
         "  cluster    ID abc, 3 brokers",
         "  access     cluster permissions: Describe",
-        "             missing DescribeConfigs on Cluster, required for: broker configs, broker log levels, quotas",
+        "             missing DescribeConfigs on Cluster, required for: upgrade readiness, broker configs, "
+        "broker log levels, quotas",
     ]
     silent = list(finding_lines(ClusterPermissionsCheck("abc", 3, None), is_coloured=False))
     assert "do not report" in silent[1]
