@@ -370,7 +370,10 @@ def test_the_doctor_says_what_is_lost(guest: Guest) -> None:
     assert "cluster permissions: unknown (requires Describe on Cluster)" in out
     (lost,) = (line for line in out.splitlines() if "missing Describe on Cluster, required for: " in line)
     assert "the controller and the quorum" in lost
-    assert "missing DescribeConfigs on Cluster, required for: broker configs, quotas" in out
+    assert (
+        "missing DescribeConfigs on Cluster, required for: upgrade readiness, broker configs, broker log"
+        in out
+    )
 
 
 def test_the_rules_of_the_manual_are_enough(guest: Guest) -> None:
