@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing
 from pathlib import Path
 from typing import Final
+from uuid import uuid4
 
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -118,7 +119,9 @@ def sizes_are_told(guest: Guest) -> str | None:
 
 def verdict_is_known(guest: Guest) -> str | None:
     """Open a transaction on a topic of its own, and look for its verdict."""
-    topic = "transactional"
+    topic = (
+        f"transactional-{uuid4().hex[:8]}"  # ZooKeeper deletes topics slowly, so the name cannot be reused.
+    )
     guest.secured.client.create(topic, 1, 1)
     try:
         with closing(Transaction(guest.secured.at(PLAINTEXT), topic)) as transaction:

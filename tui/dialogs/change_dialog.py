@@ -21,14 +21,8 @@ from ktui.adapters.common.errors import AdapterError, NotSupportedError, Request
 from ktui.aliases import method_aliases
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.dialogs.change_plan import (
-    READING,
-    is_successful,
-    outcome_lines,
-    plan_lines,
-    target_line,
-    with_console_keys,
-)
+from ktui.tui.dialogs.change_plan import READING, is_successful, outcome_lines, plan_lines, target_line
+from ktui.tui.text.console_advice import with_console_keys
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.confirm import ConfirmName
 from ktui.widgets.text.cells import Line, TextRun, Tone, line, plain

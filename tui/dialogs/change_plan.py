@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
-from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
@@ -67,9 +66,3 @@ def outcome_lines(outcome: ChangeOutcome) -> tuple[Line, ...]:
         line(TextRun(f"Definition saved to {safe(str(path))}", Tone.MUTED)) for path in outcome.saved_to
     ]
     return tuple(lines)
-
-
-def with_console_keys(lines: tuple[Line, ...], key: Callable[[str], str]) -> tuple[Line, ...]:
-    """Replace an outcome's advice to run a shell command with the key that does the same in the console."""
-    command, keys = f"run: {CLEAR_THROTTLE_COMMAND}", f"press {key('clear-throttle')} in :reassignments."
-    return tuple(tuple(TextRun(run.text.replace(command, keys), run.tone) for run in runs) for runs in lines)

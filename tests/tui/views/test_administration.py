@@ -15,8 +15,8 @@ from ktui.adapters.changes.executor import ChangePaths
 from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.dialogs import form_flow
-from ktui.tui.dialogs.change_plan import with_console_keys
 from ktui.tui.dialogs.host import show_change
+from ktui.tui.text.console_advice import with_console_keys
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tabs import current_tab
 from ktui.widgets.tables.big_table import BigTable

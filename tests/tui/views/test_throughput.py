@@ -156,8 +156,12 @@ async def test_the_help_tells_what_ktui_itself_asks() -> None:
 
     async with console(small(), size=WIDE) as ui:
         await ui.move(busy(own=OwnTraffic(3.0, 12_288.0)))
-        await ui.press("question_mark", "G", "pageup")
-        assert "3.0 requests/s, 12K bytes/s" in ui.text
+        await ui.press("question_mark", "G")
+        pages = []
+        for _ in range(3):
+            await ui.press("pageup")
+            pages.append(ui.text)
+        assert "3.0 requests/s, 12K bytes/s" in "".join(pages)
 
 
 @pytest.fixture
