@@ -124,6 +124,8 @@ class Command:
     """Whether the command changes only one topic at a time."""
     accepts_marks: bool = False
     """Whether the command can apply to several resources in `Selection.marked`. Otherwise it refuses them."""
+    accepts_marked_configs: bool = False
+    """Whether the command applies to `Selection.marked_configs`. Every other change refuses them."""
     in_replay: bool | None = None
     """True if the command works only in a replay, False if it never does, and None if it works in both modes."""
     yields_key: bool = False

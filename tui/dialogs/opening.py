@@ -15,6 +15,7 @@ from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.parsing.fields import Field, FieldTimeContext, Values
 from ktui.tui.actions.command import Command
+from ktui.tui.actions.commands import COMMANDS
 from ktui.tui.actions.resource_types import resource_type_of
 from ktui.tui.actions.selection import Selection
 from ktui.tui.dialogs.change_dialog import ChangeDialog
@@ -44,11 +45,12 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
             f"Press {app.state.key('unmark')} to clear the marks."
         )
         return
-    if chosen.marked_configs and command.name != "edit-config":
+    if chosen.marked_configs and not command.accepts_marked_configs:
         # Otherwise, the key that deletes marked rows elsewhere would offer to delete the topic.
+        editor = next(other for other in COMMANDS if other.accepts_marked_configs)
         app.refuse(
             f"Configs are marked, but {command.display_name} does not apply to configs. Press "
-            f"{app.state.key('edit-config')} to change them, or {app.state.key('unmark')} to clear the marks."
+            f"{app.state.key(editor.name)} to change them, or {app.state.key('unmark')} to clear the marks."
         )
         return
     if command.opens:

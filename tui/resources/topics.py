@@ -173,7 +173,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 keywords="increase partitions, more partitions, change partition count, repartition, scale topic, "
                 "increase partition count, expand topic"),
         Command("edit-config", "e", "edit", "change a topic or broker config", HelpGroup.CHANGING,
-                words=("edit-config", "config"), argument=TOPIC, operation="alter-config",
+                words=("edit-config", "config"), argument=TOPIC, operation="alter-config", accepts_marked_configs=True,
                 opens="views.topics.changes.edit_config", is_local=True, where=_SELECT,
                 keywords="alter config, set config, settings, retention, set retention, retention.ms, retention.bytes, "
                 "ttl, cleanup.policy, compaction, compression, min.insync.replicas, min isr, max.message.bytes, "
