@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable
+from collections.abc import Collection, Hashable
 from dataclasses import field, replace
 from typing import Final
 
@@ -70,6 +70,8 @@ class PartitionRowContext:
     changes: RecentChanges = field(default_factory=RecentChanges)
     with_topic: bool = True
     rates: RateRenderer = field(default_factory=RateRenderer)
+    marks: Collection[Hashable] = frozenset()
+    """The keys of rows to draw as marked. Views leave this empty, because the table applies their marks."""
     sizes: DiskSizes = field(default_factory=DiskSizes)
     broker: int | None = None
     """The broker whose replica sizes are shown, or None to show the size on each leader."""
@@ -123,6 +125,6 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext)
     )
     symbol = CHANGED_SIGN if changed else ""
     if not look.with_topic:
-        return Row(partition.index, cells, sign=symbol)
+        return Row(partition.index, cells, sign=symbol, marked=partition.index in look.marks)
     key = (topic.name, partition.index)
-    return Row(key, (TextRun(safe(topic.name)), *cells), sign=symbol)
+    return Row(key, (TextRun(safe(topic.name)), *cells), sign=symbol, marked=key in look.marks)

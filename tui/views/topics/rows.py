@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Mapping
+from collections.abc import Collection, Hashable, Iterable, Mapping
 from dataclasses import field
 from functools import lru_cache
 from typing import Final, NamedTuple, Protocol
@@ -108,6 +108,8 @@ class TopicRowContext:
     rates: RateRenderer = field(default_factory=RateRenderer)
     deletions: Mapping[str, str] = field(default_factory=dict)
     """The deletion status of each topic that is being deleted, by name."""
+    marks: Collection[Hashable] = frozenset()
+    """The keys of rows to draw as marked. Views leave this empty, because the table applies their marks."""
     problems: ProblemsSnapshot = NOT_CHECKED
     readers: ConsumerIndex = UNKNOWN_CONSUMERS
     written: LastWrites = NO_LAST_WRITES
@@ -230,7 +232,7 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         look.written.cell(topic.name, look.rates.rates.per_s(topic.name)),
         look.readers.cell(topic),
     )
-    return Row(topic.name, cells)
+    return Row(topic.name, cells, marked=topic.name in look.marks)
 
 
 def _daily_growth_cell(bytes_in: BytesRate | None) -> TextRun:

@@ -159,3 +159,9 @@ def test_whether_topics_came_or_went() -> None:
     assert run_steps_sync(have_same_names(topics, changed))
     assert not run_steps_sync(have_same_names(topics, topics.updated([topic("topic-000003b")])))
     assert not run_steps_sync(have_same_names(topics, TopicMap()))
+
+
+def test_the_released_marks_parameter_still_marks_a_row() -> None:
+    context = rows.TopicRowContext(marks={"orders"})
+
+    assert [rows.topic_row(topic(name), context).marked for name in ("orders", "other")] == [True, False]
