@@ -91,11 +91,10 @@ class CreateTopicOperation(Operation[CreateTopic]):
         if collision is not None:
             raise RequestError(ErrorCode.INVALID_TOPIC_EXCEPTION, "INVALID_TOPIC_EXCEPTION", collision)
         _check_assigned_brokers_are_up(change, context.identity)
-        known_defaults = unknown_to_none(await best_effort(context.admin.defaults()))
-        defaults = known_defaults or TopicDefaults()
+        defaults = unknown_to_none(await best_effort(context.admin.defaults())) or TopicDefaults()
         is_strict = min_isr_strictness([context.identity.release])
         warnings = create_warnings(change, defaults, context.identity.brokers, is_strict=is_strict)
-        if known_defaults is None and effective_new_min_isr(change, defaults) is None:
+        if defaults == TopicDefaults() and effective_new_min_isr(change, defaults) is None:
             warnings += ("The brokers' defaults could not be read, so min.insync.replicas was not checked.",)
         partitions = len(change.assignment) if change.assignment is not None else change.partitions
         delete = format_ktui_command(

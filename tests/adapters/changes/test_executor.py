@@ -73,6 +73,7 @@ async def test_defaults_are_named_as_such(admin: FakeAdmin, operator_of: Make) -
     admin.broker_defaults = TopicDefaults()
     plan = await operator_of().plan(CreateTopic("orders"))
     assert plan.request.endswith("replication factor from the cluster default")
+    assert any("min.insync.replicas was not checked" in warning for warning in plan.warnings)
 
 
 async def test_created_and_watched_until_every_partition_has_a_leader(
