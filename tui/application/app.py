@@ -233,7 +233,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             if isinstance(screen, Dialog) and isinstance(screen.title_bar, StatusLine):
                 screen.title_bar.show(self._dialog_title())
         if self._demo_hint is not None:
-            from ktui.tui.views.help.demo_hint import demo_hint
+            from ktui.tui.demo_hint import demo_hint
 
             self._demo_hint.show(demo_hint(self.state, self.page_stack))
         if self._tab is not None:
