@@ -20,10 +20,10 @@ from ktui.adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
     CurrentGroup,
     change_group,
-    find_group,
     may_have_hidden_offsets,
     reject_active_group,
     require_group,
+    search_groups,
 )
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -177,11 +177,8 @@ async def _is_deleted(admin: AdminClient, group: str) -> bool:
     """Return whether no broker lists the group. Returns False if a broker did not respond, since it may still
     have the group.
     """
-    try:
-        await find_group(admin, group)
-    except RequestError as error:
-        return error.code == ErrorCode.GROUP_ID_NOT_FOUND and "did not respond" not in str(error)
-    return False
+    listed, silent = await search_groups(admin, (group,))
+    return not listed and not silent
 
 
 def _request_error(change: DeleteGroup, result: ChangeResult) -> RequestError:
