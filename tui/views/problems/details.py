@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.problems.replica_deficits import ReplicaDeficit, count_deficits, partition_deficits
 from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.loss_lines import loss_line
@@ -67,7 +69,7 @@ def detail_lines(
             yield (_INDENT, *line)
     yield ()
     yield from _wrap_and_indent(next_step_line(problem, snapshot, key, text_width), text_width)
-    if offers_unclean_election(problem) and (elect := key("elect-unclean")):
+    if offers_unclean_election(problem, snapshot) and (elect := key("elect-unclean")):
         last_resort = (
             TextRun("Last resort: press ", Tone.MUTED),
             TextRun(elect, Tone.KEY),
@@ -76,9 +78,23 @@ def detail_lines(
         yield from _wrap_and_indent(last_resort, text_width)
 
 
-def offers_unclean_election(problem: Problem) -> bool:
-    """Return whether a problem has offline partitions, in a cluster that can still run an election."""
-    return bool(problem.effect.offline) and problem.kind not in _NO_ELECTIONS
+def offers_unclean_election(problem: Problem, snapshot: ClusterSnapshot) -> bool:
+    """Return whether the cluster can run an election, and one of the problem's offline partitions has a replica
+    on a broker that is up.
+    """
+    if not problem.effect.offline or problem.kind in _NO_ELECTIONS:
+        return False
+    up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
+    topic = None if problem.about.topic is None else snapshot.topics.get(problem.about.topic)
+    deficits: Iterable[ReplicaDeficit] = (
+        count_deficits(snapshot.topics) if topic is None else (each for _, each in partition_deficits(topic))
+    )
+    return any(
+        deficit.which is PartitionClass.OFFLINE
+        and problem.about.broker in (None, *deficit.out)
+        and not up.isdisjoint(deficit.out)
+        for deficit in deficits
+    )
 
 
 def _wrap_and_indent(line: Line, width: int) -> Sequence[Line]:

@@ -252,7 +252,7 @@ class ProblemsView(DetailedTableView):
             | {"open", "elect", *([suggested] if suggested else [])}
             | troubleshooting_commands(self.current_selection().thing)
             | snooze
-            | ({"elect-unclean"} if offers_unclean_election(problem) else set())
+            | ({"elect-unclean"} if offers_unclean_election(problem, self.state.snapshot) else set())
             | (set() if self._blocking_transaction is None else {"fence-producer"})
         )
 

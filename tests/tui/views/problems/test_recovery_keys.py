@@ -31,6 +31,15 @@ async def test_an_offline_partition_offers_the_election_as_a_last_resort() -> No
         assert "O unclean election" in ui.keys
 
 
+async def test_no_election_is_offered_if_no_replica_is_alive() -> None:
+    offline = topic("orders", [partition(0, (3,), (3,), leader=-1), partition(1, (1, 3), (1,))])
+    snapshot = kraft([offline], brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
+    async with console(snapshot, first_screen="problems") as ui:
+        await ui.until(lambda: "Next: start broker 3" in ui.text)
+        assert "Last resort" not in ui.text
+        assert "elect-unclean" not in ui.app.dispatch.offered()
+
+
 async def test_the_details_warn_if_the_start_order_is_unknown() -> None:
     offline = topic("orders", [partition(0, (2, 3), (), leader=-1)])
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3, BrokerState.MISSING))
