@@ -1,0 +1,119 @@
+"""Decides whether a replica fits on a broker's disks under a limit, and in which log directory."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import Final
+
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.frozen import frozen
+
+_SAME_VOLUME_DRIFT: Final = 0.0002
+"""The share of a volume by which its free space may change while a broker measures its directories in turn."""
+
+
+@frozen
+class Volume:
+    """A file system that holds one or more of a broker's log directories."""
+
+    total_bytes: int
+    used_bytes: int
+    open_paths: tuple[str, ...]
+    """The directories that accept new replicas, because they are not cordoned."""
+
+
+def volumes(directories: Sequence[LogDirUsage]) -> tuple[Volume, ...] | None:
+    """Group a broker's online log directories by volume. Returns None unless all of them report their size.
+
+    Kafka does not name the volume, so directories with the same size and free space count as one. Identical
+    empty disks therefore count as one too, which underestimates the room.
+    """
+    found: list[Volume] = []
+    for directory in directories:
+        if directory.error is not None:
+            continue
+        total, usable = directory.total_bytes, directory.usable_bytes
+        if not total or usable is None:
+            return None
+        used, paths = total - usable, () if directory.is_cordoned else (directory.path,)
+        for index, volume in enumerate(found):
+            if volume.total_bytes == total and abs(volume.used_bytes - used) <= _SAME_VOLUME_DRIFT * total:
+                found[index] = Volume(total, max(used, volume.used_bytes), (*volume.open_paths, *paths))
+                break
+        else:
+            found.append(Volume(total, used, paths))
+    return tuple(found) or None
+
+
+def open_directories(directories: Sequence[LogDirUsage]) -> tuple[str, ...]:
+    """Return the paths of the directories that accept new replicas: those that are online and not cordoned."""
+    return tuple(entry.path for entry in directories if entry.error is None and not entry.is_cordoned)
+
+
+class DiskRoom:
+    """The bytes that a broker can still receive before its disks together, or any one of them, pass a limit.
+
+    The room is infinite if the broker does not report the size of its disks.
+    """
+
+    def __init__(self, directories: Sequence[LogDirUsage], limit: float, arriving_bytes: int = 0) -> None:
+        """Measure the room. `arriving_bytes` are on their way already, to a directory that is not known."""
+        self._open = open_directories(directories)
+        self._has_choice = len(directories) > 1
+        self._is_closed = bool(directories) and not self._open
+        found = volumes(directories) or ()
+        self._volumes = [volume for volume in found if volume.open_paths]
+        self._rooms = [_room(volume, limit) - arriving_bytes for volume in self._volumes]
+        self._together = sum(_room(volume, limit) for volume in found) - arriving_bytes if found else math.inf
+        self._taken = [0] * len(self._volumes)
+
+    @property
+    def total(self) -> float:
+        """Return the bytes that all new replicas together may have. It is negative if not even an empty one fits."""
+        if self.largest < 0 or not self._rooms:
+            return self.largest
+        return min(self._together, sum(room for room in self._rooms if room > 0))
+
+    @property
+    def largest(self) -> float:
+        """Return the size of the largest replica that fits. It is negative if not even an empty one fits."""
+        return -1 if self._is_closed else min(self._together, max(self._rooms, default=math.inf))
+
+    def fits(self, size: int, path: str | None = None) -> bool:
+        """Return whether a replica of this size fits in the directory `path`, or in any directory if it is None."""
+        if path is None:
+            return size <= self.largest
+        index = self._volume_of(path)
+        return path in self._open and size <= self.largest and (index is None or size <= self._rooms[index])
+
+    def take(self, size: int, path: str | None = None) -> str | None:
+        """Reserve room for a replica in `path`, or else on the volume with the most room, even if it does not fit.
+
+        Returns the directory, or None if the broker has only one or does not report their sizes.
+        """
+        self._together -= size
+        if not self._volumes:
+            return None
+        index = None if path is None else self._volume_of(path)
+        if index is None:
+            index = max(range(len(self._rooms)), key=self._rooms.__getitem__)
+            # Take turns, because directories that look like one volume may be identical empty disks.
+            paths = self._volumes[index].open_paths
+            path = paths[self._taken[index] % len(paths)]
+        self._rooms[index] -= size
+        self._taken[index] += 1
+        return path if self._has_choice else None
+
+    def _volume_of(self, path: str) -> int | None:
+        return next((index for index, volume in enumerate(self._volumes) if path in volume.open_paths), None)
+
+
+def _room(volume: Volume, limit: float) -> int:
+    """Return the bytes that a volume can add before it passes the limit, which is negative if it already has."""
+    return bytes_at(limit, volume.total_bytes) - volume.used_bytes
+
+
+def bytes_at(share: float, capacity: int) -> int:
+    """Return the whole bytes that make up a share of a capacity, without losing one to floating-point error."""
+    return math.floor(round(share * capacity, 3))
