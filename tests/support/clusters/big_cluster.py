@@ -10,7 +10,7 @@ import re
 import shutil
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from pathlib import Path
 from types import TracebackType
@@ -115,7 +115,7 @@ class BigCluster:
         format_storage(runtime, self._folder, self._state)
         self._start(runtime, self._controller, lambda: is_listening(self._controller.port))
         self._say(f"controller serves after {time.monotonic() - start:.1f} s")
-        port = self._broker.port if self._are_reachable else UNREACHABLE_PORT
+        port = self._advertised_port()
         self.made_up = MadeUpBrokers(self._controller.port, self._state.cluster_id, self._ids, port)
         self._create_topics()
         self._say(f"{self.partitions:,} partitions after {time.monotonic() - start:.1f} s")
@@ -137,6 +137,10 @@ class BigCluster:
         connection = ControllerSocket(self._controller.port)
         create_topics(connection, [name], partitions, self._replication_factor)
         connection.close()
+
+    def _advertised_port(self) -> int | Mapping[int, int]:
+        """Return the port that all made-up brokers advertise, or each broker's own port."""
+        return self._broker.port if self._are_reachable else UNREACHABLE_PORT
 
     @property
     def _controller(self) -> Node:

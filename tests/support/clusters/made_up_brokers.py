@@ -7,7 +7,7 @@ import socket
 import struct
 import threading
 import uuid
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
 from kio.schema.broker_heartbeat.v1 import request as heartbeat_request
@@ -80,9 +80,13 @@ class MadeUpBrokers:
     """Registers brokers at a controller and keeps them unfenced from a thread of its own."""
 
     def __init__(
-        self, controller_port: int, cluster_id: str, ids: Iterable[int], port: int = UNREACHABLE_PORT
+        self,
+        controller_port: int,
+        cluster_id: str,
+        ids: Iterable[int],
+        port: int | Mapping[int, int] = UNREACHABLE_PORT,
     ) -> None:
-        """`port`: the one that they all advertise."""
+        """Register the brokers. `port` is the port that they all advertise, or each broker's own port."""
         self._port = port
         self._connection = ControllerSocket(controller_port)
         self._epochs = {broker: self._register(broker, cluster_id) for broker in ids}
@@ -121,13 +125,14 @@ class MadeUpBrokers:
         return answer.error_code is ErrorCode.none and not answer.is_fenced
 
     def _register(self, broker: int, cluster_id: str) -> int:
+        port = self._port if isinstance(self._port, int) else self._port[broker]
         request = registration_request.BrokerRegistrationRequest(
             broker_id=BrokerId(broker),
             cluster_id=cluster_id,
             incarnation_id=uuid.uuid4(),
             listeners=(
                 registration_request.Listener(
-                    name="PLAINTEXT", host="127.0.0.1", port=u16(self._port), security_protocol=i16(0)
+                    name="PLAINTEXT", host="127.0.0.1", port=u16(port), security_protocol=i16(0)
                 ),
             ),
             features=tuple(
