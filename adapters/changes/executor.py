@@ -183,6 +183,8 @@ class ChangeExecutor:
             confirmation=operation.confirmation(change),
             refusals=(*objections, *missing, *draft.refusals),
             definitions=draft.definitions,
+            disks=draft.disks,
+            disk_limit=draft.disk_limit,
         )
 
     async def validate(self, change: Change) -> ChangeResult:

@@ -10,6 +10,7 @@ from ktui.adapters.changes.guard import GuardRefusal
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage
 from ktui.frozen import frozen
 
 
@@ -54,6 +55,10 @@ class PlanDraft:
     """The topic definitions to save before a deletion."""
     refusals: tuple[GuardRefusal, ...] = ()
     """The operation's own objections. Unlike an exception, they let the user see the rest of the plan."""
+    disks: tuple[BrokerUsage, ...] = ()
+    """The forecast of each broker's disk usage, for a change that moves replicas."""
+    disk_limit: float = DEFAULT_LIMIT
+    """The fraction of a disk to mark in that forecast."""
 
 
 @frozen
@@ -84,6 +89,10 @@ class ChangePlan:
     """The guard objections that no typed confirmation can override."""
     definitions: tuple[TopicDefinition, ...] = ()
     """The topic definitions to save before a deletion."""
+    disks: tuple[BrokerUsage, ...] = ()
+    """The forecast of each broker's disk usage, for a change that moves replicas."""
+    disk_limit: float = DEFAULT_LIMIT
+    """The fraction of a disk to mark in that forecast."""
 
     @property
     def name(self) -> str:

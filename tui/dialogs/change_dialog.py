@@ -179,7 +179,7 @@ class ChangeDialog(ConfirmName):
     def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
         """Format the plan as the lines of the dialog's body."""
         settings = self._state.settings
-        return plan_lines(plan, settings.name, settings.environment)
+        return plan_lines(plan, settings.name, settings.environment, self.text_width)
 
     async def _show_plan(self, planning: asyncio.Task[ChangePlan]) -> None:
         """Wait for the plan and display it, or display the error that prevented planning."""

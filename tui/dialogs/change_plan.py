@@ -6,12 +6,15 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
+from ktui.tui.text.disk_chart import disk_chart
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 READING = line(TextRun("Preparing the plan…", Tone.MUTED))
 _MAX_FACTS_BEFORE_WARNINGS: Final = 6
 """The maximum number of facts that still leaves space for the warnings in a 24-line terminal."""
+_NARROW_WIDTH: Final = 71
+"""The width of a dialog's text in an 80-column terminal."""
 _SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
 
 
@@ -25,19 +28,23 @@ def target_line(subject: str, cluster: str, environment: str | None) -> Line:
     )
 
 
-def plan_lines(plan: ChangePlan, cluster: str, environment: str | None) -> tuple[Line, ...]:
-    """Format any plan as lines: its target, refusals, facts, warnings and undo instructions."""
-    return tuple(_iter_plan_lines(plan, cluster, environment))
+def plan_lines(
+    plan: ChangePlan, cluster: str, environment: str | None, width: int = _NARROW_WIDTH
+) -> tuple[Line, ...]:
+    """Format any plan as lines: its target, refusals, facts, warnings, disk forecast and undo instructions."""
+    return tuple(_iter_plan_lines(plan, cluster, environment, width))
 
 
-def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None) -> Iterator[Line]:
+def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, width: int) -> Iterator[Line]:
     """Yield the lines of a plan, putting the warnings before the facts if there are many facts."""
     yield target_line(plan.subject.text, cluster, environment)
     yield from refusal_lines(plan)
     facts = [line(safe(fact)) for fact in plan.facts]
     warnings = list(warning_lines(plan))
-    # A long list of facts would push the warnings off the screen.
-    yield from (*facts, *warnings) if len(facts) <= _MAX_FACTS_BEFORE_WARNINGS else (*warnings, *facts)
+    chart = disk_chart(plan.disks, plan.disk_limit, width)
+    # A long list of facts would push the rest off the screen.
+    is_short = len(facts) <= _MAX_FACTS_BEFORE_WARNINGS
+    yield from (*facts, *warnings, *chart) if is_short else (*warnings, *chart, *facts)
     yield line(TextRun(f"To undo: {safe(plan.undo)}", Tone.MUTED))
 
 

@@ -16,7 +16,8 @@ from ktui.tui.text import sanitise
 from ktui.tui.themes.palettes import OWN_THEMES
 from ktui.tui.tty.base_app import BaseApp
 from ktui.tui.tty.charset import Charset
-from ktui.widgets.text.ascii_fallback import REPLACED_SYMBOLS, AsciiFilter, AsciiScrollBar
+from ktui.widgets.text.ascii_fallback import AsciiFilter, AsciiScrollBar
+from ktui.widgets.text.ascii_symbols import REPLACED_SYMBOLS
 
 Result = TypeVar("Result")
 

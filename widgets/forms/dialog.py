@@ -19,6 +19,8 @@ Result = TypeVar("Result")
 MIN_BODY_HEIGHT = 2
 WIDE_TERMINAL_COLUMNS = 140
 """The terminal width from which dialogs are wider, unless another widget is to their left."""
+_FRAME_WIDTH = 5
+"""The cells that the border, the padding and a scrollbar take from a box."""
 
 
 @runtime_checkable
@@ -92,6 +94,13 @@ class Dialog(SafeModalScreen[Result]):
         )
         box.border_title = Content(title)
         return box
+
+    @property
+    def text_width(self) -> int:
+        """Return the cells that a line of text can take without wrapping, even before the box has been laid out."""
+        box_width = self.query_one("#box").styles.width
+        assert box_width is not None
+        return min(int(box_width.value), self.app.size.width) - _FRAME_WIDTH
 
     def scrolling_part(self) -> Widget:
         """Return the widget that scrolls when the dialog is too tall. Subclasses must implement this."""

@@ -1,28 +1,13 @@
-"""One-cell ASCII replacements for the symbols that the application draws, for terminals without Unicode."""
+"""Draws symbols and scrollbars in ASCII, for terminals without Unicode."""
 
 from __future__ import annotations
-
-from typing import Final
 
 from rich.segment import Segment
 from textual.color import Color
 from textual.filter import LineFilter
 from textual.scrollbar import ScrollBarRender
 
-_REPLACEMENTS: Final = {
-    "▁▂▃▄▅▆▇█": "_.:-=+*#",
-    "●○◆▲▼✕✓": "o.@!vx+",
-    "…·≈▏": "~.~|",
-    "→←↑↓▸▾▶▼◂›": "><^v>v>v<>",
-    "×┊╌": "x:~",
-    "─━│┃┌┐└┘├┤┬┴┼╭╮╰╯": "-=||+++++++++++++",
-    "▔▕▎▊▌▐▀░▒▓": "-|||>|-.:#",
-}
-TABLE: Final = str.maketrans({
-    sign: plain for signs, plains in _REPLACEMENTS.items() for sign, plain in zip(signs, plains, strict=True)
-})  # fmt: skip
-REPLACED_SYMBOLS: Final = frozenset("".join(_REPLACEMENTS))
-"""The characters that have an ASCII replacement."""
+from ktui.widgets.text.ascii_symbols import TABLE
 
 
 class AsciiFilter(LineFilter):

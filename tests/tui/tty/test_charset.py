@@ -12,7 +12,7 @@ from ktui.tui.console.settings import ConsoleAppearance
 from ktui.tui.text import sanitise
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.charset import Charset, detect_charset
-from ktui.widgets.text.ascii_fallback import REPLACED_SYMBOLS, TABLE
+from ktui.widgets.text.ascii_symbols import REPLACED_SYMBOLS, TABLE
 from ktui.widgets.text.fitting import text_width
 from tests.support.programs.terminal import ROOT, Terminal
 from tests.tui.builders import kraft, small, topic, without_broker_2

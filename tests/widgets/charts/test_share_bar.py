@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.widgets.charts.share_bar import share_bar
-from ktui.widgets.text.ascii_fallback import TABLE
+from ktui.widgets.text.ascii_symbols import TABLE
 from ktui.widgets.text.cells import plain
 
 

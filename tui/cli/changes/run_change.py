@@ -15,6 +15,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import GuardError
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.tui.cli.changes.drawing import print_disk_chart
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_change_result, print_lines
 from ktui.tui.text.sanitise import safe
@@ -71,6 +72,7 @@ async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> i
     plan = await operator.plan(change)
     for fact in plan.facts:
         print_message(fact)
+    print_disk_chart(plan)
     print_plan_notes(operator, plan, then=then)
     return ExitCode.DONE
 

@@ -1,0 +1,66 @@
+"""The disk chart can be read without colour, in ASCII, at any usual width and with many brokers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import pytest
+
+from ktui.adapters.placement.model import BrokerUsage
+from ktui.tui.text.disk_chart import disk_chart
+from ktui.widgets.text.ascii_symbols import TABLE
+from ktui.widgets.text.cells import plain
+
+GIB = 2**30
+
+
+def usage(
+    broker: int, before: float, peak: float, after: float, *, other: int = 0, capacity: int | None = 100
+) -> BrokerUsage:
+    disks = (None, None) if capacity is None else (capacity * GIB, other * GIB)
+    return BrokerUsage(broker, None, round(before * GIB), round(peak * GIB), round(after * GIB), *disks)
+
+
+def draw(brokers: Sequence[BrokerUsage], width: int = 65, limit: float = 0.85) -> list[str]:
+    return [plain(line).translate(TABLE).rstrip() for line in disk_chart(brokers, limit, width)]
+
+
+def test_each_stage_is_drawn_to_scale_with_its_figures() -> None:
+    assert draw([usage(2, 0, 50, 40), usage(1, 80, 80, 40, other=10)]) == [
+        "BROKER  DISK                       BEFORE        PEAK       AFTER",
+        "     1  ::########-------|-..   80G  90%!   80G  90%!   40G  50%",
+        "     2  ++++++++~~.......|...     0   0%    50G  50%    40G  40%",
+        ": other files  # stays  + added  - freed  ~ peak only",
+        "| limit 85%",
+        "Sizes are Kafka's data. Percentages are of the disk, with other files.",
+    ]
+
+
+def test_a_change_too_small_to_draw_still_shows_without_lengthening_the_bar() -> None:
+    rows = draw([usage(1, 0.2, 0.2, 0.1, other=50), usage(2, 0, 0.1, 0.1)])
+    assert [row.split()[1] for row in rows[1:3]] == [":::::::::-.......|...", "+................|..."]
+
+
+def test_unknown_disk_sizes_get_no_percentage_and_no_limit() -> None:
+    text = "\n".join(draw([usage(1, 80, 80, 40, capacity=None), usage(2, 0, 40, 40, capacity=None)]))
+    assert "Disk sizes are unknown" in text
+    assert "%" not in text
+    assert "|" not in text
+
+
+def test_one_unknown_disk_is_named() -> None:
+    rows = draw([usage(1, 80, 80, 40), usage(2, 0, 40, 40, capacity=None)])
+    assert rows[2].split()[2:] == ["0", "?", "40G", "?", "40G", "?"]
+    assert rows[-1].startswith("The disk size is unknown for broker 2,")
+
+
+@pytest.mark.parametrize("width", [55, 71, 79, 115, 300])
+@pytest.mark.parametrize("limit", [0.01, 0.85, 1.0])
+def test_a_hundred_brokers_fit_and_the_largest_changes_come_first(width: int, limit: float) -> None:
+    brokers = [usage(1000 + number, 50, 50 + number, 50 + number) for number in range(100)]
+    lines = draw(brokers, width, limit)
+    rows = [row for row in lines if row[:6].strip().isdigit()]
+    assert [int(row[:6]) for row in rows] == list(range(1099, 999, -1))
+    assert all(row.isascii() and len(row) <= width for row in rows)
+    assert len({row.index("|") for row in rows}) == 1
+    assert lines[0].startswith("# stays")

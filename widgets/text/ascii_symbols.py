@@ -1,0 +1,20 @@
+"""One-cell ASCII replacements for the symbols that the application draws. Importing them does not load Textual."""
+
+from __future__ import annotations
+
+from typing import Final
+
+_REPLACEMENTS: Final = {
+    "▁▂▃▄▅▆▇█": "_.:-=+*#",
+    "●○◆▲▼✕✓": "o.@!vx+",
+    "…·≈▏": "~.~|",
+    "→←↑↓▸▾▶▼◂›": "><^v>v>v<>",
+    "×┊╌": "x:~",
+    "─━│┃┌┐└┘├┤┬┴┼╭╮╰╯": "-=||+++++++++++++",
+    "▔▕▎▊▌▐▀░▒▓": "-|||>|-.:#",
+}
+TABLE: Final = str.maketrans({
+    sign: plain for signs, plains in _REPLACEMENTS.items() for sign, plain in zip(signs, plains, strict=True)
+})  # fmt: skip
+REPLACED_SYMBOLS: Final = frozenset("".join(_REPLACEMENTS))
+"""The characters that have an ASCII replacement."""
