@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import PermissionRequirement, ResourcePermission, SubjectKind
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.common.steps import run_steps
 
 _ERROR_CODES: Final = {
     SubjectKind.TOPIC: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
@@ -27,28 +33,45 @@ async def missing_permissions(
 ) -> tuple[GuardRefusal, ...]:
     """Return a refusal for each requirement that the principal is known not to meet.
 
-    Unknown permissions cause no refusal.
+    Unknown permissions cause no refusal. Too many refusals to read are merged into one.
     """
     resources = {(permission.kind, permission.name) for need in needs for permission in need.any_of}
     granted = await _fetch_authorized_operations(admin, resources)
+    unmet = [need for need in needs if all(_is_missing(permission, granted) for permission in need.any_of)]
+    rest = f", and {len(unmet) - 1:,} more permissions" if len(unmet) > MAX_BULK_TOPICS else ""
     return tuple(
         GuardRefusal(
             GuardName.PERMISSION,
-            f"Not authorized: {undone}. Requires {need.text}.",
+            f"Not authorized: {undone}. Requires {need.text}{rest}.",
             _ERROR_CODES.get(need.any_of[0].kind, ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
         )
-        for need in needs
-        if all(_is_missing(permission, granted) for permission in need.any_of)
+        for need in (unmet[:1] if rest else unmet)
     )
 
 
 async def _fetch_authorized_operations(admin: AdminClient, resources: Collection[_Resource]) -> _Granted:
     """Return the principal's authorized operations for each resource, with None where they are unknown."""
-    ordered = list(resources)
+    topics = [name for kind, name in resources if kind is SubjectKind.TOPIC]
+    granted: _Granted = {}
+    if len(topics) > MAX_BULK_TOPICS:
+        found = unknown_to_none(await best_effort(_fetch_topic_operations(admin, topics))) or {}
+        granted = {(SubjectKind.TOPIC, name): found.get(name) for name in topics}
+    ordered = [resource for resource in resources if resource not in granted]
     results = await asyncio.gather(
         *(best_effort(admin.authorized_operations(*resource)) for resource in ordered)
     )
-    return dict(zip(ordered, map(unknown_to_none, results), strict=True))
+    return granted | dict(zip(ordered, map(unknown_to_none, results), strict=True))
+
+
+async def _fetch_topic_operations(
+    admin: AdminClient, names: Sequence[str]
+) -> Mapping[str, frozenset[AclOperation] | None]:
+    """Return the authorized operations of many topics from one request, omitting the topics that have an error."""
+    raw = await admin.client.on_any_broker(
+        ApiKey.METADATA, partial(fetch_metadata, topics=names, include_operations=True)
+    )
+    response = await run_steps(MetadataDecoder().decode_named(raw))
+    return {name: found for name, found in response.operations.items() if not response.topic_errors.get(name)}
 
 
 def _is_missing(permission: ResourcePermission, granted: _Granted) -> bool:
