@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.causes.facts import HotKey, UnreadRecord
+from ktui.adapters.records.key_stats.counter import KeyCounter
 from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
+from ktui.adapters.records.record import Record
 
 _FETCH_BYTES: Final = 1 << 15
 _MAX_FETCHES: Final = 5
@@ -38,7 +39,7 @@ async def read_next(reader: PartitionReader, partition: int, offset: int) -> Nex
         return NextRecordResult(None, unknown=None if stream.is_done else reason)
     at = found[0].timestamp
     first = UnreadRecord(found[0].offset, None if at < 0 else at / 1000, found[0].key)
-    return NextRecordResult(first, _most_frequent_key([record.key for record in found]))
+    return NextRecordResult(first, _most_frequent_key(found))
 
 
 async def read_next_since(reader: PartitionReader, partition: int, since: float) -> NextRecordResult:
@@ -49,10 +50,11 @@ async def read_next_since(reader: PartitionReader, partition: int, since: float)
     return NextRecordResult(None) if offset < 0 else await read_next(reader, partition, offset)
 
 
-def _most_frequent_key(keys: Sequence[bytes | None]) -> HotKey | None:
+def _most_frequent_key(records: Sequence[Record]) -> HotKey | None:
     """Return the most frequent key and its share, or None if the sample is too small or has no keys."""
-    known = Counter(key for key in keys if key is not None)
-    if len(keys) < _MIN_SAMPLE_SIZE or not known:
+    counter = KeyCounter()
+    counter.add(records)
+    top = counter.most_frequent(records[0].partition)
+    if len(records) < _MIN_SAMPLE_SIZE or top is None or top.record.key is None:
         return None
-    ((key, count),) = known.most_common(1)
-    return HotKey(key, count / len(keys))
+    return HotKey(top.record.key, top.count / len(records))

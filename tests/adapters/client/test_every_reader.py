@@ -39,6 +39,7 @@ from ktui.adapters.groups.history.log_reader import read_group_log
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.unread import read_first_records
 from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.key_stats.sampler import sample_keys
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
@@ -172,6 +173,14 @@ async def connector_status_log(wanted: Wanted) -> str | None:
 async def newest(wanted: Wanted) -> str | None:
     found = await fetch_recent_records(wanted.cluster.pool, wanted.cluster.topic(TOPIC))
     return FOUND if found.records and found.records[0].offset >= wanted.offset else None
+
+
+@reader
+async def key_stats(wanted: Wanted) -> str | None:
+    stats = await sample_keys(wanted.cluster.pool, wanted.cluster.topic(TOPIC))
+    return (
+        FOUND if any(key.record.key == KEY for key in stats.keys) else " ".join(stats.unread.values()) or None
+    )
 
 
 @reader

@@ -1,0 +1,232 @@
+"""Reads a sample of a topic's records that is bounded in records, bytes and time."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ConnectError,
+    ConnectionLostError,
+    NoResponseError,
+    ProtocolError,
+)
+from ktui.adapters.records.key_stats.model import KeyStats, SampleLimit, SampleLimits
+from ktui.adapters.records.key_stats.skew import with_skew
+from ktui.adapters.records.key_stats.stretches import Stretch, plan_stretches
+from ktui.adapters.records.key_stats.tally import Tally
+from ktui.adapters.records.key_stats.write_window import WINDOWS_S, WriteWindow, find_write_window
+from ktui.adapters.records.reading.record_stream import RecordStream
+
+Progress = Callable[[int, int], None]
+"""A function that receives the number of offsets scanned so far, and the number planned."""
+
+DEFAULT_LIMITS: Final = SampleLimits()
+_REQUEST_TIME_FRACTION: Final = 0.25
+"""The fraction of the time limit after which a request fails, so that a hung broker leaves time for the others."""
+_MIN_FETCH_BYTES: Final = 1 << 15
+_MAX_FETCH_BYTES: Final = 1 << 20
+_RECORDS_PER_STEP: Final = 2_000
+_CONFIGS: Final = ("cleanup.policy", "max.message.bytes")
+_LEADER_ERRORS: Final = (ThrottledError, AuthorizationError, ConnectError, ConnectionLostError)
+"""The errors that further fetches from the same leader would only repeat."""
+
+
+async def sample_keys(
+    pool: LinkPool,
+    topic: Topic | TopicDescription,
+    limits: SampleLimits = DEFAULT_LIMITS,
+    *,
+    windows_s: Sequence[float] = WINDOWS_S,
+    progress: Progress = lambda scanned, planned: None,
+) -> KeyStats:
+    """Sample a topic's committed records, and return their statistics.
+
+    The sample covers the first of `windows_s` that has enough records, or else all retained records. Partitions
+    that fail are listed in the result. Raises AdapterError if failures leave nothing to report.
+    """
+    client = KafkaClient(pool, timeout_s=limits.seconds * _REQUEST_TIME_FRACTION)
+    reader = _MeteredReader(client, topic, limits.bytes)
+    deadline = asyncio.get_running_loop().time() + limits.seconds
+    try:
+        async with asyncio.timeout_at(deadline):
+            window, configs = await asyncio.gather(
+                find_write_window(reader, time.time(), windows_s), _read_configs(client, topic.name)
+            )
+    except TimeoutError:
+        raise NoResponseError(
+            f"the offsets of {topic.name} were not read within {limits.seconds:g} s"
+        ) from None
+    policy = configs.get(
+        "cleanup.policy", topic.settings.cleanup_policy if isinstance(topic, Topic) else None
+    )
+    is_compacted = None if policy is None else "compact" in policy
+    # Only the newest records of a compacted topic still show how often each key is written.
+    stretches = plan_stretches(window.readable, limits.records, newest_only=bool(is_compacted))
+    sample = _Sample(reader, stretches, limits, progress)
+    await sample.read(LeaderMap([topic]), deadline)
+    if not sample.tally.records and (errors := sample.errors or window.errors):
+        raise next(iter(errors.values()))
+    max_bytes = configs.get("max.message.bytes", "")
+    stats = replace(
+        sample.describe(window),
+        is_compacted=is_compacted,
+        max_message_bytes=int(max_bytes) if max_bytes.isdecimal() else None,
+    )
+    return with_skew(sample.tally.estimate(stats, window.written), window, sample.tally)
+
+
+async def _read_configs(client: KafkaClient, name: str) -> Mapping[str, str]:
+    """Return the configs that put the sample in context, or none if they cannot be read."""
+    with suppress(AdapterError):
+        response = await client.on_any_broker(
+            ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs(link, [name], _CONFIGS)
+        )
+        if isinstance(configs := response.get(name), Mapping):
+            return {key: config.value for key, config in configs.items() if config.value is not None}
+    return {}
+
+
+class _OutOfBytesError(Exception):
+    """Raised instead of fetching more than a stretch or the whole sample may."""
+
+
+class _MeteredReader(PartitionReader):
+    """A reader of committed records that measures the batches it fetches, and enforces the byte limits."""
+
+    def __init__(self, client: KafkaClient, topic: Topic | TopicDescription, max_bytes: int) -> None:
+        super().__init__(client, topic, read_committed=True)
+        self.allowances: dict[int, int] = {}
+        """The bytes that the current stretch of each partition may still fetch."""
+        self.bytes_read = 0
+        self.largest_batch = 0
+        self._max_bytes = max_bytes
+        self._offsets_fetched = 0
+
+    def fetch_size(self, offsets: int) -> int:
+        """Estimate the bytes that hold this many offsets, given that the first batch may begin before them."""
+        expected = offsets * self.bytes_read // max(1, self._offsets_fetched) + self.largest_batch
+        return min(_MAX_FETCH_BYTES, max(_MIN_FETCH_BYTES, expected))
+
+    async def fetch(self, partition: int, offset: int, max_bytes: int) -> RecordSet:
+        """Fetch from one partition. Raises AdapterError, or _OutOfBytesError if a byte limit has been reached."""
+        allowed = min(self.allowances[partition], self._max_bytes - self.bytes_read)
+        if allowed <= 0:
+            raise _OutOfBytesError
+        fetched = await super().fetch(partition, offset, min(max_bytes, allowed))
+        self.allowances[partition] -= len(fetched.data)
+        self.bytes_read += len(fetched.data)
+        for batch in fetched.batches:
+            self._offsets_fetched += batch.last_offset - batch.base_offset + 1
+            if not batch.is_control:
+                self.largest_batch = max(self.largest_batch, batch.end - batch.start)
+        return fetched
+
+
+class _Sample:
+    """One pass over the planned stretches. Each leader is read at its own pace, with one fetch at a time."""
+
+    def __init__(
+        self, reader: _MeteredReader, stretches: Sequence[Stretch], limits: SampleLimits, progress: Progress
+    ) -> None:
+        self.tally = Tally()
+        self.errors: dict[int, AdapterError] = {}
+        self._reader = reader
+        self._stretches = stretches
+        self._limits = limits
+        self._progress = progress
+        self._planned = self._unstarted = sum(len(stretch.offsets) for stretch in stretches)
+        self._scanned = 0
+        self._stopped_by: SampleLimit | None = None
+
+    async def read(self, leaders: LeaderMap, deadline: float) -> None:
+        """Read the stretches until all are done or the event loop's clock reaches the deadline."""
+        by_leader: defaultdict[int, list[Stretch]] = defaultdict(list)
+        for stretch in self._stretches:
+            by_leader[leaders.leader((self._reader.topic.name, stretch.partition))].append(stretch)
+        try:
+            async with asyncio.timeout_at(deadline):
+                await asyncio.gather(*map(self._read_from_leader, by_leader.values()))
+        except TimeoutError:
+            self._stopped_by = SampleLimit.TIME
+            if not self.tally.records and not self.errors:
+                raise NoResponseError(f"no records were read within {self._limits.seconds:g} s") from None
+
+    async def _read_from_leader(self, stretches: Sequence[Stretch]) -> None:
+        """Read one leader's stretches in order, and note the errors of the partitions that fail."""
+        failed: set[int] = set()
+        for index, stretch in enumerate(stretches):
+            if stretch.partition in failed:
+                continue
+            try:
+                await self._read_stretch(stretch)
+            except _OutOfBytesError:
+                self._stopped_by = SampleLimit.BYTES
+            except (
+                OffsetOutOfRangeError
+            ) as error:  # Retention has deleted the oldest stretch in the meantime.
+                if stretch.partition not in self.tally.partitions:
+                    self.errors[stretch.partition] = error
+            except _LEADER_ERRORS as error:
+                self.errors |= {later.partition: error for later in stretches[index:]}
+                return
+            except AdapterError as error:
+                self.errors[stretch.partition] = error
+                failed.add(stretch.partition)
+
+    async def _read_stretch(self, stretch: Stretch) -> None:
+        """Count the records of one stretch, within its share of the bytes that are left."""
+        reader, (partition, offsets) = self._reader, stretch
+        bytes_left = self._limits.bytes - reader.bytes_read
+        reader.allowances[partition] = max(_MIN_FETCH_BYTES, bytes_left * len(offsets) // self._unstarted)
+        self._unstarted -= len(offsets)
+        stream = RecordStream(reader, partition, offsets, fetch_bytes=reader.fetch_size(len(offsets)))
+        while not stream.is_done:
+            start = stream.position
+            records = await stream.read(_RECORDS_PER_STEP)
+            self.tally.add(partition, records, stream.position - start)
+            del records  # Otherwise they would stay in memory while the next ones are decoded.
+            for reason in stream.damage.values():
+                self.errors.setdefault(partition, ProtocolError(reason))
+            self._scanned += stream.position - start
+            self._progress(self._scanned, self._planned)
+            await asyncio.sleep(0)
+
+    def describe(self, window: WriteWindow) -> KeyStats:
+        """Return statistics that say only how much was read, and which partitions were not."""
+        planned = {stretch.partition for stretch in self._stretches}
+        held_back = [index for index, span in window.written.items() if span and not window.readable[index]]
+        limit = "time" if self._stopped_by is SampleLimit.TIME else "size"
+        unread = (
+            dict.fromkeys(
+                planned - self.tally.partitions.keys(), f"the sample reached its {limit} limit first"
+            )
+            | dict.fromkeys(held_back, "an open transaction holds back the records")
+            | {index: str(error) for index, error in {**window.errors, **self.errors}.items()}
+        )
+        return KeyStats(
+            self._reader.topic.name,
+            len(self._reader.partitions),
+            window_s=window.seconds,
+            records_written=window.total,
+            bytes_read=self._reader.bytes_read,
+            skipped_partitions=sum(map(bool, window.readable.values())) - len(planned),
+            unread=dict(sorted(unread.items())),
+            stopped_by=self._stopped_by,
+            largest_batch_bytes=self._reader.largest_batch or None,
+        )

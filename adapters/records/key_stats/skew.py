@@ -1,0 +1,112 @@
+"""Measures how unevenly a topic's partitions are written, and names the cause from a sample of its keys."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from math import ceil
+from typing import Final, NamedTuple
+
+from ktui.adapters.records.key_stats.model import KeyStats, Skew, SkewCause
+from ktui.adapters.records.key_stats.tally import Tally
+from ktui.adapters.records.key_stats.write_window import MIN_RECORDS_PER_PARTITION, WriteWindow
+
+MIN_SKEW: Final = 2.0
+"""The skew from which a cause is sought. Chance alone rarely reaches it with ten keys per partition."""
+_MIN_SKEWED_SHARE: Final = 0.9
+"""The share that counts as skewed with two partitions, whose skew is at most 2."""
+_FEW_KEYS_PER_PARTITION: Final = 10
+_MIN_RECORDS: Final = 20
+"""The records from the busiest partition that are needed to name a cause."""
+_MIN_REPEATS: Final = 5
+"""How often a key must occur to count as hot, and how often keys must occur on average to count as few."""
+_MIN_COVERAGE: Final = 0.9
+
+
+class _Diagnosis(NamedTuple):
+    cause: SkewCause | None
+    explanation: str
+    advice: str | None = None
+
+
+def with_skew(stats: KeyStats, window: WriteWindow, tally: Tally) -> KeyStats:
+    """Return `stats` with the skew, its cause and advice."""
+    if window.errors:
+        return replace(stats, explanation="The offsets of some partitions could not be read.")
+    if not window.total:
+        return replace(stats, explanation="The topic has no records.")
+    busiest = max(window.written, key=lambda partition: len(window.written[partition]))
+    share = len(window.written[busiest]) / window.total
+    skew = Skew(share * stats.partition_count, busiest, share)
+    cause, explanation, advice = _diagnose(stats, skew, window, tally)
+    return replace(stats, skew=skew, cause=cause, explanation=explanation, advice=advice)
+
+
+def _diagnose(stats: KeyStats, skew: Skew, window: WriteWindow, tally: Tally) -> _Diagnosis:
+    """Decide whether the topic is skewed, and if so, whether the sample is large enough to say why."""
+    if stats.partition_count == 1:
+        return _Diagnosis(SkewCause.NONE, "The topic has only one partition.")
+    if window.total < MIN_RECORDS_PER_PARTITION * stats.partition_count:
+        return _Diagnosis(None, "The topic has too few records to tell skew from chance.")
+    if skew.ratio < MIN_SKEW and skew.share < _MIN_SKEWED_SHARE:
+        return _Diagnosis(SkewCause.NONE, "No partition is hot.")
+    busiest = tally.partitions.get(skew.partition)
+    if busiest is None or busiest.records < _MIN_RECORDS:
+        return _Diagnosis(None, f"Too few records of partition {skew.partition} were read to name the cause.")
+    # A cause must account for at least half of what the partition receives above the mean.
+    needed = busiest.records * (1 - 1 / skew.ratio) / 2
+    if busiest.null_keys >= needed:
+        return _Diagnosis(
+            SkewCause.NO_KEYS,
+            f"{busiest.null_keys / busiest.records:.0%} of the records in partition {skew.partition} have no key.",
+            "Check the producers' partitioner, and whether they write to a fixed partition.",
+        )
+    top = tally.keys.most_frequent(skew.partition)
+    if top is not None and top.count >= max(needed, _MIN_REPEATS):
+        share = next((key.share for key in stats.keys if key.record.key == top.record.key), 0.0)
+        if _stands_out(share, stats):
+            return _hot_key(share)
+    return _diagnose_without_hot_key(stats, skew, window, tally)
+
+
+def _stands_out(share: float, stats: KeyStats) -> bool:
+    """Return whether a key has at least twice the mean share of the other keys. Five equal keys are few, not hot."""
+    others = (1 - (stats.null_key_share or 0.0) - share) / max(1, stats.distinct_keys - 1)
+    return share > 0 and share >= 2 * others
+
+
+def _hot_key(share: float) -> _Diagnosis:
+    """Describe a hot key. Its records all go to one consumer, which limits how many consumers are useful."""
+    consumers = ceil(round(1 / share, 1))
+    limit = "a second consumer" if consumers == 1 else f"more than {consumers:,} consumers"
+    return _Diagnosis(
+        SkewCause.HOT_KEY,
+        f"One key has {share:.{0 if share >= 0.1 else 2}%} of the records.",
+        f"Neither more partitions nor {limit} will help. Use a finer key, or salt this key if its "
+        "records need no order.",
+    )
+
+
+def _diagnose_without_hot_key(stats: KeyStats, skew: Skew, window: WriteWindow, tally: Tally) -> _Diagnosis:
+    """Tell too few keys from other causes. Keys are few only if they repeat, and most of the topic was sampled."""
+    distinct = stats.distinct_keys
+    covered = sum(len(window.written[partition]) for partition in tally.partitions)
+    repeats = stats.records_read - stats.null_keys >= _MIN_REPEATS * distinct
+    is_few = distinct < _FEW_KEYS_PER_PARTITION * stats.partition_count
+    if is_few and repeats and covered >= _MIN_COVERAGE * window.total:
+        return _Diagnosis(
+            SkewCause.FEW_KEYS,
+            f"The sample has only {distinct:,} {'key' if distinct == 1 else 'keys'} for "
+            f"{stats.partition_count:,} partitions.",
+            "Use a key with more distinct values. More partitions will not help.",
+        )
+    if stats.is_compacted and not repeats:
+        return _Diagnosis(None, "Compaction may have removed the records that would show the cause.")
+    if is_few:
+        return _Diagnosis(
+            None, "No key is hot, and the sample is too small to tell whether keys are too few."
+        )
+    return _Diagnosis(
+        SkewCause.OTHER,
+        f"No single key explains the load on partition {skew.partition}.",
+        "Check for a custom partitioner, producers that write to a fixed partition, or recently added partitions.",
+    )

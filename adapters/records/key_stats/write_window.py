@@ -1,0 +1,80 @@
+"""Finds the offsets that each partition of a topic received recently, without waiting for new writes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
+
+from ktui.adapters.client.reader import PartitionReader, ReadableRange
+from ktui.adapters.common.errors import AdapterError
+
+WINDOWS_S: Final = (3_600.0, 86_400.0, 7 * 86_400.0)
+MIN_RECORDS_PER_PARTITION: Final = 100
+"""The mean number of records below which chance alone makes partitions look skewed."""
+_CLOCK_TOLERANCE_S: Final = 600.0
+
+
+class WriteWindow(NamedTuple):
+    """The offsets that were written in a period that ends now."""
+
+    seconds: float | None
+    """The length of the period, or None if it covers all retained records."""
+    written: Mapping[int, range]
+    readable: Mapping[int, range]
+    """`written` without the offsets that an open transaction holds back."""
+    errors: Mapping[int, AdapterError]
+    """The error of each partition whose offsets are unknown."""
+
+    @property
+    def total(self) -> int:
+        return sum(map(len, self.written.values()))
+
+
+async def find_write_window(reader: PartitionReader, now: float, windows_s: Sequence[float]) -> WriteWindow:
+    """Return the first of the windows that has enough records to compare the partitions.
+
+    All retained records are used instead if no window has enough, or if timestamps cannot locate a window.
+    """
+    results = await reader.ranges()
+    logs = {partition: log for partition, log in results.items() if isinstance(log, ReadableRange)}
+    errors = {partition: error for partition, error in results.items() if isinstance(error, AdapterError)}
+    retained = _window(None, {partition: log.offsets.start for partition, log in logs.items()}, logs, errors)
+    enough = MIN_RECORDS_PER_PARTITION * len(logs)
+    filled = [partition for partition, offsets in retained.written.items() if offsets]
+    if not filled or retained.total < enough:
+        return retained
+    # Every window would start at a record with a future timestamp, however long ago it was written.
+    if await _offsets_since(reader, filled, now + _CLOCK_TOLERANCE_S) != {}:
+        return retained
+    for seconds in windows_s:
+        starts = await _offsets_since(reader, filled, now - seconds)
+        if starts is None:
+            break
+        if (window := _window(seconds, starts, logs, errors)).total >= enough:
+            return window
+    return retained
+
+
+async def _offsets_since(
+    reader: PartitionReader, partitions: Sequence[int], since: float
+) -> dict[int, int] | None:
+    """Return the first offset since a time for the partitions that have one, or None if any lookup fails."""
+    results = await reader.list_offsets(partitions, max(0, round(since * 1000)))
+    if any(isinstance(result, AdapterError) for result in results.values()):
+        return None
+    return {index: offset for index, offset in results.items() if isinstance(offset, int) and offset >= 0}
+
+
+def _window(
+    seconds: float | None,
+    starts: Mapping[int, int],
+    logs: Mapping[int, ReadableRange],
+    errors: Mapping[int, AdapterError],
+) -> WriteWindow:
+    """Build the window that begins at these offsets. A partition without a start offset was not written."""
+    written, readable = {}, {}
+    for partition, log in logs.items():
+        end = max(log.offsets.stop, log.held_back.stop)
+        start = max(log.offsets.start, starts.get(partition, end))
+        written[partition], readable[partition] = range(start, end), range(start, log.offsets.stop)
+    return WriteWindow(seconds, written, readable, errors)

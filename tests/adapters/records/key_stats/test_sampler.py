@@ -1,0 +1,248 @@
+"""Key samples of a fake cluster, on virtual time: estimates, causes of skew, limits and faults."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import time
+import zlib
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
+from typing import Any, Final
+
+import pytest
+
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.records.key_stats.model import KeyStats, Percentiles, SampleLimit, SampleLimits, SkewCause
+from ktui.adapters.records.key_stats.sampler import sample_keys
+from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
+from tests.support.virtual_time import run_virtual
+
+TOPIC: Final = "orders"
+Sample = Callable[..., KeyStats]
+
+
+@pytest.fixture
+def cluster() -> LogCluster:
+    return LogCluster()
+
+
+@pytest.fixture
+def sample(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch) -> Sample:
+    """Return a function that samples the topic, `age_s` after the timestamp of offset 0."""
+
+    def run(
+        *, age_s: float = 60.0, policy: str | None = None, window_s: float = 3_600, **limits: Any
+    ) -> KeyStats:
+        monkeypatch.setattr(time, "time", lambda: NOW_MS / 1000 + age_s)
+        topic = replace(cluster.topic(TOPIC), settings=TopicSettings(cleanup_policy=policy))
+        work = sample_keys(cluster.pool, topic, SampleLimits(**limits), windows_s=(window_s,))
+        return run_virtual(work, monkeypatch)
+
+    return run
+
+
+def fill(log: FakePartition, keys: Iterable[bytes | None], value: bytes = b"v", per_batch: int = 50) -> None:
+    records = [(key, value) for key in keys]
+    for start in range(0, len(records), per_batch):
+        log.append(records[start : start + per_batch])
+
+
+def produce(cluster: LogCluster, keys: Iterable[bytes], partitions: int = 12) -> list[FakePartition]:
+    """Create the topic and write each key to the partition that it hashes to."""
+    logs, by_partition = cluster.create(TOPIC, partitions), defaultdict(list)
+    for key in keys:
+        by_partition[zlib.crc32(key) % partitions].append(key)
+    for partition, own in by_partition.items():
+        fill(logs[partition], own)
+    return logs
+
+
+def mixed(count: int, hot_share: float, others: int = 10_000) -> list[bytes]:
+    generator = random.Random(3)
+    return [
+        b"hot" if generator.random() < hot_share else b"k%d" % generator.randrange(others)
+        for _ in range(count)
+    ]
+
+
+def numbered(count: int, prefix: bytes = b"k") -> list[bytes]:
+    return [b"%s%d" % (prefix, number) for number in range(count)]
+
+
+def test_a_hot_key_gets_its_share_of_the_topic_from_a_small_sample(
+    cluster: LogCluster, sample: Sample
+) -> None:
+    produce(cluster, mixed(6_000, 0.6))
+    stats = sample(records=1_000)
+    top = stats.keys[0]
+    assert 900 <= stats.records_read <= 1_000
+    assert (top.record.key, top.partitions) == (b"hot", (zlib.crc32(b"hot") % 12,))
+    assert top.share == pytest.approx(0.6, abs=0.03)
+    assert stats.skew is not None
+    assert (stats.skew.ratio, stats.skew.partition) == (pytest.approx(7.6, abs=0.3), top.partition)
+    assert (stats.cause, stats.partitions_read, stats.unread) == (SkewCause.HOT_KEY, 12, {})
+    assert "more than 2 consumers" in str(stats.advice)
+    assert "hot" not in stats.explanation
+
+
+@pytest.mark.parametrize(
+    ("keys", "partitions", "cause"),
+    [
+        pytest.param(mixed(2_400, 0), 12, SkewCause.NONE, id="even"),
+        pytest.param(mixed(2_400, 0, others=5), 12, SkewCause.FEW_KEYS, id="five keys"),
+        pytest.param(mixed(2_400, 0.6, others=4), 12, SkewCause.HOT_KEY, id="one of five is hot"),
+        pytest.param(mixed(600, 0.6), 3, SkewCause.HOT_KEY, id="three partitions"),
+        pytest.param(mixed(600, 0.9), 2, SkewCause.HOT_KEY, id="two partitions"),
+        pytest.param([b""] * 1_200, 12, SkewCause.HOT_KEY, id="the empty key"),
+        pytest.param(mixed(600, 0.9), 1, SkewCause.NONE, id="one partition"),
+        pytest.param(mixed(600, 0.9), 12, None, id="too few records"),
+    ],
+)
+def test_the_cause_of_a_skew(
+    keys: list[bytes], partitions: int, cause: SkewCause | None, cluster: LogCluster, sample: Sample
+) -> None:
+    produce(cluster, keys, partitions)
+    stats = sample()
+    assert (stats.cause, stats.records_read, stats.distinct_keys) == (cause, len(keys), len(set(keys)))
+    assert (stats.advice is None) == (cause in (None, SkewCause.NONE))
+
+
+@pytest.mark.parametrize(
+    ("keys", "cause"),
+    [([None] * 900, SkewCause.NO_KEYS), (numbered(900), SkewCause.OTHER)],
+    ids=["null", "many"],
+)
+def test_a_fixed_partition(
+    keys: list[bytes | None], cause: SkewCause, cluster: LogCluster, sample: Sample
+) -> None:
+    fill(cluster.create(TOPIC, 4)[2], keys)
+    assert sample().cause is cause
+
+
+def test_a_burst_at_the_end_is_not_taken_for_the_whole_partition(cluster: LogCluster, sample: Sample) -> None:
+    fill(cluster.create(TOPIC)[0], [*numbered(4_500), *[b"burst"] * 500])
+    assert sample(records=500).keys[0].share == pytest.approx(0.1, abs=0.02)
+
+
+def test_sizes_and_shares_are_weighted_by_the_writes_to_each_partition(
+    cluster: LogCluster, sample: Sample
+) -> None:
+    busy, quiet = cluster.create(TOPIC, 2)
+    fill(busy, [b"abc"] * 4_850, b"v" * 10)
+    fill(quiet, [None] * 100, b"v" * 1_234)
+    quiet.append([(b"", None)] * 50)
+    stats = sample(records=1_500)
+    assert (stats.null_keys, stats.tombstones) == (100, 50)
+    assert (stats.null_key_share, stats.tombstone_share) == pytest.approx((0.02, 0.01))
+    assert (stats.key_sizes, stats.value_sizes) == (
+        Percentiles(3, 3, 3, 3),
+        Percentiles(10, 10, 1_234, 1_234),
+    )
+    assert stats.largest_batch_bytes == len(quiet.batches[0].data)
+    assert (stats.max_message_bytes, stats.is_compacted) == (None, None)
+
+
+def test_a_key_in_several_partitions_is_listed_once(cluster: LogCluster, sample: Sample) -> None:
+    for log, count in zip(cluster.create(TOPIC, 2), (10, 30), strict=True):
+        fill(log, [b"a"] * count)
+    (key,) = sample().keys
+    assert (key.share, key.count, key.partitions) == (1.0, 40, (1, 0))
+
+
+def test_markers_and_aborted_records_count_for_nothing(cluster: LogCluster, sample: Sample) -> None:
+    transactional, plain = cluster.create(TOPIC, 2)
+    for number in range(20):
+        transactional.begin_transaction(b"committed" if number < 5 else b"aborted")
+        transactional.end_transaction(commit=number < 5)
+    fill(plain, [b"plain"] * 15)
+    shares = {key.record.key: key.share for key in sample().keys}
+    assert shares == pytest.approx({b"plain": 0.75, b"committed": 0.25})
+
+
+def test_the_window_leaves_out_old_records_and_an_idle_topic_falls_back_to_all(
+    cluster: LogCluster, sample: Sample
+) -> None:
+    fill(cluster.create(TOPIC)[0], [b"old"] * 2_000 + [b"new"] * 1_000)
+    recent, idle = sample(age_s=3, window_s=1), sample(age_s=86_400)
+    assert (recent.window_s, [key.record.key for key in recent.keys]) == (1, [b"new"])
+    assert (idle.window_s, idle.records_read) == (None, 3_000)
+
+
+def test_future_timestamps_do_not_define_the_window(cluster: LogCluster, sample: Sample) -> None:
+    fill(cluster.create(TOPIC)[0], numbered(200))
+    assert sample(age_s=-86_400).window_s is None
+
+
+def test_the_survivors_of_compaction_are_not_hot(cluster: LogCluster, sample: Sample) -> None:
+    logs = cluster.create(TOPIC, 4)
+    logs[0].append_gap(20_000)
+    for index, log in enumerate(logs):
+        fill(log, numbered(50, b"p%d-" % index))
+    stats = sample(policy="compact")
+    assert (stats.is_compacted, stats.cause, stats.keys[0].share) == (True, None, pytest.approx(1 / 200))
+    assert "Compaction" in stats.explanation
+
+
+def test_an_empty_topic_has_no_shares_and_no_skew(cluster: LogCluster, sample: Sample) -> None:
+    cluster.create(TOPIC, 3)
+    assert sample() == KeyStats(TOPIC, 3, explanation="The topic has no records.")
+
+
+def test_huge_records_stop_at_the_byte_limit(cluster: LogCluster, sample: Sample) -> None:
+    for log in cluster.create(TOPIC, 8):
+        fill(log, numbered(3), bytes(100_000), per_batch=1)
+    stats = sample(bytes=450_000)
+    assert (stats.records_read, stats.stopped_by) == (5, SampleLimit.BYTES)
+    assert stats.unread == dict.fromkeys((5, 6, 7), "the sample reached its size limit first")
+
+
+def test_partitions_that_are_skipped_do_not_inflate_the_shares(cluster: LogCluster, sample: Sample) -> None:
+    for index, log in enumerate(cluster.create(TOPIC, 50)):
+        fill(log, [b"k%d" % index] * 20)
+    stats = sample(records=100)
+    assert (stats.partitions_read, stats.skipped_partitions, stats.unread) == (5, 45, {})
+    assert stats.keys[0].share == pytest.approx(1 / 50)
+
+
+def slow_down(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, delay_s: float) -> None:
+    respond = cluster.respond
+
+    async def delayed(*request: Any) -> Mapping[str, Any]:
+        await asyncio.sleep(delay_s)
+        return await respond(*request)
+
+    monkeypatch.setattr(cluster, "respond", delayed)
+
+
+def test_a_slow_cluster_stops_at_the_time_limit(
+    cluster: LogCluster, sample: Sample, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    produce(cluster, mixed(2_400, 0.6))
+    slow_down(cluster, monkeypatch, 1.0)
+    stats = sample(seconds=12)
+    assert stats.stopped_by is SampleLimit.TIME
+    assert 0 < stats.partitions_read == 12 - len(stats.unread) < 12
+    with pytest.raises(NoResponseError, match="offsets of orders were not read within 2 s"):
+        sample(seconds=2)
+
+
+@pytest.mark.parametrize("fault", ["silent", "unreachable"])
+def test_a_dead_leader_fails_only_its_own_partitions(fault: str, cluster: LogCluster, sample: Sample) -> None:
+    logs = produce(cluster, mixed(1_200, 0), 4)
+    logs[2].leader = logs[3].leader = 2
+    setattr(cluster, fault, {1})
+    stats = sample()
+    assert (list(stats.unread), stats.partitions_read) == ([0, 1], 2)
+    assert "broker 1" in stats.unread[0]
+    assert (stats.skew is None, stats.cause is None) == (fault == "unreachable",) * 2
+
+
+def test_a_missing_permission_is_an_error_after_one_fetch(cluster: LogCluster, sample: Sample) -> None:
+    produce(cluster, mixed(100, 0))
+    cluster.denied.add(TOPIC)
+    with pytest.raises(AuthorizationError, match="Read on topic orders"):
+        sample()
+    assert len(cluster.fetches) == 1

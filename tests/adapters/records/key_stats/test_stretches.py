@@ -1,0 +1,42 @@
+"""The choice of offsets for a sample."""
+
+from __future__ import annotations
+
+import random
+
+from ktui.adapters.records.key_stats.stretches import MAX_PARTITIONS, plan_stretches
+
+
+def test_stretches_stay_within_the_limit_and_their_spans_and_never_overlap() -> None:
+    generator = random.Random(2)
+    for _ in range(200):
+        sizes = [generator.choice((0, 1, 7, 150, 10**9)) for _ in range(generator.randint(1, 30))]
+        spans = {index: range(50, 50 + size) for index, size in enumerate(sizes)}
+        limit = generator.choice((1, 19, 100, 1_000))
+        plan = plan_stretches(spans, limit, newest_only=generator.random() < 0.3)
+        read = [(partition, offset) for partition, offsets in plan for offset in offsets]
+        assert all(offsets for _, offsets in plan)
+        assert len(set(read)) == len(read) <= limit
+        assert all(offset in spans[partition] for partition, offset in read)
+        assert sum(sizes) > limit or len(read) == sum(sizes)
+
+
+def test_the_newest_stretch_of_every_partition_comes_first_and_the_rest_cover_the_span() -> None:
+    spans = {0: range(10_000), 1: range(1_000_000), 2: range(20_000)}
+    plan = plan_stretches(spans, 5_000)
+    assert [(partition, offsets.stop) for partition, offsets in plan[:3]] == [
+        (1, 1_000_000), (2, 20_000), (0, 10_000),
+    ]  # fmt: skip
+    assert min(offsets.start for partition, offsets in plan if partition == 1) < 20_000
+    assert sum(partition == 0 for partition, _ in plan) == 3
+
+
+def test_newest_only_reads_the_end_of_the_span() -> None:
+    plan = plan_stretches({0: range(10_000)}, 500, newest_only=True)
+    assert sorted(offset for _, offsets in plan for offset in offsets) == list(range(9_500, 10_000))
+
+
+def test_only_the_busiest_of_many_partitions_are_read() -> None:
+    plan = plan_stretches({index: range(1_000 + index) for index in range(10_000)}, 50_000)
+    assert {partition for partition, _ in plan} == set(range(10_000 - MAX_PARTITIONS, 10_000))
+    assert len(plan) < 1_000
