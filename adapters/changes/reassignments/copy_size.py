@@ -14,9 +14,9 @@ from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.parsing.sizes import format_size
 
 _MAX_LISTED_BROKERS: Final = 5
-_UNITS: Final = ("bytes", "KiB", "MiB", "GiB", "TiB")
 Placement = Mapping[TopicPartition, Replicas]
 
 
@@ -69,11 +69,11 @@ def describe_copy_size(
         broker: free_bytes for broker in gained if (free_bytes := _free_bytes(disks.get(broker))) is not None
     }
     parts = [
-        f"{_format_size(size)} to broker {broker}{f' ({_format_size(free[broker])} free)' if broker in free else ''}"
+        f"{format_size(size)} to broker {broker}{f' ({format_size(free[broker])} free)' if broker in free else ''}"
         for broker, size in gained.most_common(_MAX_LISTED_BROKERS)
     ]
     more = ", …" if len(gained) > _MAX_LISTED_BROKERS else "."
-    total = f"{_format_size(gained.total())} in total: " if len(gained) > 1 else ""
+    total = f"{format_size(gained.total())} in total: " if len(gained) > 1 else ""
     return (
         f"This copies {total}{', '.join(parts)}{more}",
         *(
@@ -94,7 +94,7 @@ def _new_fullest_warning(
     if before == after or not lost[before] or projected[after] <= stored[before]:
         return ()
     return (
-        f"Broker {after} will store {_format_size(projected[after])}, more than broker {before} does now.",
+        f"Broker {after} will store {format_size(projected[after])}, more than broker {before} does now.",
     )
 
 
@@ -104,8 +104,3 @@ def _free_bytes(disks: LogDirs | None) -> int | None:
     Several directories may share a volume, and the broker chooses among them.
     """
     return disks.directories[0].usable_bytes if disks is not None and len(disks.directories) == 1 else None
-
-
-def _format_size(count: int) -> str:
-    power = min(max(count.bit_length() - 1, 0) // 10, len(_UNITS) - 1)
-    return f"{count / 1024**power:,.{1 if power else 0}f} {_UNITS[power]}"

@@ -88,7 +88,7 @@ class ReassignmentThrottle:
         for broker in sorted(involved & up.keys()):
             self._before[broker] = await fetch_throttle_rates(self._admin, broker)
             await self._alter_configs(ConfigOwner.broker(broker), dict.fromkeys(RATE_CONFIGS, str(rate)))
-        wanted = _throttled_replica_entries(self._now, self._moves)
+        wanted = throttled_replica_entries(self._now, self._moves)
         lists = await fetch_throttled_replicas(self._admin, tuple(wanted))
         moving = running.keys() & self._moves.keys()
         for topic, settings in wanted.items():
@@ -132,8 +132,8 @@ class ReassignmentThrottle:
             f"The throttle may still be set on {resource}. To remove it, run: {CLEAR_THROTTLE_COMMAND}"
             for resource in failed
         ]
-        done = [broker for broker in self._before if f"broker {broker}" not in brokers]
-        return ThrottleRemoval((*left, *self._removal_notes(done, others)), is_left=bool(failed))
+        done = {broker: rates for broker, rates in self._before.items() if f"broker {broker}" not in brokers}
+        return ThrottleRemoval((*left, *removal_notes(done, self._busy, others)), is_left=bool(failed))
 
     async def _remove_replica_entries(self) -> dict[str, AdapterError]:
         """Remove this reassignment's entries from the topics' throttled replicas, and return the errors by topic."""
@@ -158,40 +158,14 @@ class ReassignmentThrottle:
         """
         failed: dict[str, AdapterError] = {}
         for broker, before in self._before.items():
-            if broker in others and not before:
+            rates = rates_to_restore(before, was_busy=broker in self._busy, is_busy=broker in others)
+            if rates is None:
                 continue
-            is_over = broker in self._busy and broker not in others
-            rates = {key: None if is_over else before.get(key) for key in RATE_CONFIGS}
             try:
                 await self._alter_configs(ConfigOwner.broker(broker), rates)
             except AdapterError as error:
                 failed[f"broker {broker}"] = error
         return failed
-
-    def _removal_notes(self, done: Collection[int], others: frozenset[int]) -> Iterator[str]:
-        """Yield notes about brokers that stay throttled, are back at an earlier rate, or lost their earlier rate."""
-        staying = sorted(others & set(done))
-        if staying:
-            ids = ", ".join(map(str, staying))
-            yield (
-                f"The throttle remains on broker {ids}, where other reassignments are in progress. When they "
-                f"finish, run: {CLEAR_THROTTLE_COMMAND}"
-            )
-        previously_throttled = [
-            broker for broker in done if self._before[broker] and broker not in self._busy | others
-        ]
-        lost = [broker for broker in previously_throttled if None in self._before[broker].values()]
-        restored = [broker for broker in previously_throttled if broker not in lost]
-        if restored:
-            yield (
-                f"{brokers_with_verb(restored).capitalize()} back at the previous throttle rate. To remove the "
-                f"throttle, run: {CLEAR_THROTTLE_COMMAND}"
-            )
-        if lost:
-            yield (
-                f"{brokers_with_verb(lost).capitalize()} no longer throttled. The previous throttle rate was not "
-                "reported, so it could not be restored."
-            )
 
     async def _alter_configs(self, owner: ConfigOwner, values: ThrottleConfigs) -> None:
         """Set or delete configs of a topic or broker, unless there are none to change."""
@@ -204,12 +178,53 @@ def involved_brokers(moves: Iterable[Reassignment]) -> frozenset[int]:
     return frozenset(broker for move in moves for broker in move.replicas)
 
 
+def rates_to_restore(before: ThrottleConfigs, *, was_busy: bool, is_busy: bool) -> ThrottleConfigs | None:
+    """Return the rates to set on a broker after a reassignment, or None if the current ones must stay.
+
+    `was_busy` and `is_busy` say whether other reassignments involved the broker before, and involve it now.
+    """
+    if is_busy and not before:
+        return None
+    return {key: None if was_busy and not is_busy else before.get(key) for key in RATE_CONFIGS}
+
+
+def removal_notes(
+    before: Mapping[int, ThrottleConfigs], busy: frozenset[int], others: frozenset[int]
+) -> Iterator[str]:
+    """Yield notes about brokers that stay throttled, are back at an earlier rate, or lost their earlier rate.
+
+    `busy` and `others` are the brokers that other reassignments involved before, and involve now.
+    """
+    staying = sorted(others & before.keys())
+    if staying:
+        ids = ", ".join(map(str, staying))
+        yield (
+            f"The throttle remains on broker {ids}, where other reassignments are in progress. When they "
+            f"finish, run: {CLEAR_THROTTLE_COMMAND}"
+        )
+    previously_throttled = [
+        broker for broker, rates in before.items() if rates and broker not in busy | others
+    ]
+    lost = [broker for broker in previously_throttled if None in before[broker].values()]
+    restored = [broker for broker in previously_throttled if broker not in lost]
+    if restored:
+        yield (
+            f"{brokers_with_verb(restored).capitalize()} back at the previous throttle rate. To remove the "
+            f"throttle, run: {CLEAR_THROTTLE_COMMAND}"
+        )
+    if lost:
+        yield (
+            f"{brokers_with_verb(lost).capitalize()} no longer throttled. The previous throttle rate was not "
+            "reported, so it could not be restored."
+        )
+
+
 def _changed_values(current: ThrottleConfigs, wanted: ThrottleConfigs) -> ThrottleConfigs:
     """Return the wanted configs that differ from the current ones."""
     return {key: value for key, value in wanted.items() if value != current.get(key)}
 
 
-def _throttled_replica_entries(
+def throttled_replica_entries(
     current: Mapping[TopicPartition, Replicas], moves: Mapping[TopicPartition, Replicas]
 ) -> Mapping[str, Mapping[str, tuple[str, ...]]]:
     """Return the `partition:broker` entries to throttle, by topic and config.

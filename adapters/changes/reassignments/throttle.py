@@ -113,15 +113,24 @@ async def fetch_throttled_replicas(
     admin: AdminClient, topics: Sequence[str]
 ) -> Mapping[str, ThrottleConfigs]:
     """Return the throttled-replica configs by topic, omitting topics that are missing or may not be read."""
+    results = await describe_throttled_replicas(admin, topics)
+    return {topic: lists for topic, lists in results.items() if not isinstance(lists, RequestError)}
+
+
+async def describe_throttled_replicas(
+    admin: AdminClient, topics: Sequence[str]
+) -> Mapping[str, ThrottleConfigs | RequestError]:
+    """Return each topic's throttled-replica configs, or the error that says why they cannot be read."""
     if not topics:
         return {}
     response = await admin.client.on_any_broker(
         ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs(link, topics, REPLICA_CONFIGS)
     )
     return {
-        topic: {value.name: value.value for value in values.values() if value.source is ConfigSource.TOPIC}
+        topic: values
+        if isinstance(values, RequestError)
+        else {value.name: value.value for value in values.values() if value.source is ConfigSource.TOPIC}
         for topic, values in response.items()
-        if not isinstance(values, RequestError)
     }
 
 

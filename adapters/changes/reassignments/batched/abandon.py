@@ -1,0 +1,108 @@
+"""Ends a run early: cancels its moves in flight and removes its throttles. Completed moves stay in place."""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from typing import Final
+
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView, read_topics, read_view
+from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, MoveJournal, MoveState
+from ktui.adapters.changes.reassignments.batched.journal_file import (
+    JournalFile,
+    JournalLockedError,
+    open_journal,
+    stop_request,
+)
+from ktui.adapters.changes.reassignments.batched.outcome import throttle_obstacle
+from ktui.adapters.changes.reassignments.batched.requests import send_reassignments
+from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
+from ktui.adapters.changes.reassignments.batched.verdicts import find_partition, name_partitions
+from ktui.adapters.changes.reassignments.reassignment_file import rollback_note
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.placement.model import Move
+
+_CANCELLED: Final = "the run was cancelled"
+_STOP_WAIT_FACTOR: Final = 4
+"""The multiple of the usual wait that another process gets to finish its round and release the journal."""
+
+
+async def abandon_moves(context: ApplyContext, journal: MoveJournal) -> ChangeEvidence:
+    """Abandon a run, first stopping any process that is running it.
+
+    If something cannot be undone in time, the journal stays and the evidence says so. Raises RequestError if the
+    other process does not stop, and ConfigError if the journal is unusable.
+    """
+    deadline = time.monotonic() + _STOP_WAIT_FACTOR * context.patience.wait_s
+    with stop_request(journal):
+        while True:
+            with contextlib.suppress(JournalLockedError):
+                async with open_journal(journal) as file:
+                    return await abandon_locked(context, file)
+            if not await context.patience.pause(deadline):
+                text = (
+                    "Nothing was cancelled: the ktui process that is running the reassignment did not stop. End "
+                    "that process and try again."
+                )
+                raise RequestError(0, "ALREADY_RUNNING", text)
+
+
+async def abandon_locked(context: ApplyContext, file: JournalFile) -> ChangeEvidence:
+    """Abandon the run of a journal that this process has locked."""
+    journal, throttles = file.journal, RunThrottles(context, file)
+    journal.is_abandoned = True
+    await file.save()
+    context.report_waiting("Cancelling the reassignments in progress and removing the throttle.")
+    moves = [move for move in journal.moves if move.partition in journal.in_flight]
+    deadline = context.patience.deadline()
+    while True:
+        try:
+            view = await read_view(context.admin, journal, context.timeout_s)
+            obstacle = await _cancel(context, file, view, moves)
+            if not journal.in_flight:
+                await throttles.remove(view)
+                obstacle = throttle_obstacle(journal, view) or "the cluster still reports the throttle"
+            if not journal.in_flight and not journal.has_throttles:
+                await file.delete()
+                return _abandoned_evidence(journal, throttles.notes)
+        except AdapterError as error:
+            obstacle = str(error).rstrip(".")
+        if not await context.patience.pause(deadline):
+            return _unfinished_evidence(journal, obstacle)
+
+
+async def _cancel(context: ApplyContext, file: JournalFile, view: ClusterView, moves: list[Move]) -> str:
+    """Record the moves that are no longer running, cancel the others, and return a clause about those."""
+    journal = file.journal
+    in_flight = [move for move in moves if move.partition in journal.in_flight]
+    topics = await read_topics(context.admin, in_flight)
+    for move in in_flight:
+        if not view.is_running(move):
+            partition = find_partition(topics, move)
+            is_done = partition is not None and partition.replicas == move.after
+            journal.set_state(move.partition, MoveState.DONE if is_done else MoveState.SKIPPED, _CANCELLED)
+    await file.save()
+    if journal.in_flight:
+        for key, result in (await send_reassignments(context, dict.fromkeys(journal.in_flight))).items():
+            if result.code:
+                return f"the controller refused to cancel {name_partitions([key])} ({result.reason})"
+    return f"the cluster is still reassigning {name_partitions(journal.in_flight)}"
+
+
+def _abandoned_evidence(journal: MoveJournal, throttle_notes: tuple[str, ...]) -> ChangeEvidence:
+    count = f"{len(journal.done):,} of {format_count(len(journal.moves), 'partition')}"
+    rollback = (rollback_note(journal.rollback_path),) if journal.done else ()
+    return ChangeEvidence(
+        None, True, done=f"Cancelled the reassignment after {count}.", notes=(*throttle_notes, *rollback)
+    )
+
+
+def _unfinished_evidence(journal: MoveJournal, obstacle: str) -> ChangeEvidence:
+    notes = (
+        f"No more partitions will be started. To finish cancelling, run this again later: {CANCEL_COMMAND}",
+        f"If that cannot succeed, as when a broker is gone permanently, delete the journal: {journal.path}",
+    )
+    return ChangeEvidence(None, False, unseen=f"The cancellation is incomplete: {obstacle}.", notes=notes)

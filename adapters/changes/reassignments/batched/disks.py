@@ -1,0 +1,100 @@
+"""Reads the current sizes of moving partitions, and checks that new replicas fit on their brokers' disks."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection, Iterable, Mapping
+from functools import partial
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.placement.disk_room import DiskRoom, open_directories
+from ktui.adapters.placement.model import Move
+from ktui.frozen import frozen
+
+
+@frozen
+class DiskReadings:
+    """The log directories of the brokers that some moves involve, with the replicas of those moves only."""
+
+    brokers: Mapping[int, LogDirs]
+    errors: Mapping[int, AdapterError]
+
+    def size_of(self, move: Move) -> int | None:
+        """Return the size of the partition's largest current replica, or None if no broker reports one."""
+        sizes = (self._replica_size(broker, move) for broker in move.before)
+        return max((size for size in sizes if size is not None), default=None)
+
+    def copied_to(self, broker: int, move: Move) -> int | None:
+        """Return the size of a new replica so far, or None if its broker was not read."""
+        return (self._replica_size(broker, move) or 0) if broker in self.brokers else None
+
+    def require(self, brokers: Iterable[int]) -> None:
+        """Raise the error of a broker that could not be read, unless the server cannot report disks at all."""
+        for broker in brokers:
+            error = self.errors.get(broker)
+            if error is not None and not isinstance(error, NotSupportedError):
+                raise error
+
+    def _replica_size(self, broker: int, move: Move) -> int | None:
+        topic, index = move.partition
+        log_dirs = self.brokers.get(broker)
+        return None if log_dirs is None else log_dirs.replica_bytes.get(topic, {}).get(index)
+
+
+async def read_disks(admin: AdminClient, moves: Collection[Move], up: Collection[int]) -> DiskReadings:
+    """Read the log directories of every live broker that holds or receives a replica of these moves."""
+    wanted: dict[int, dict[str, list[int]]] = {}
+    for move in moves:
+        for broker in (*move.before, *move.added) if move.added else ():
+            if broker in up:
+                wanted.setdefault(broker, {}).setdefault(move.partition[0], []).append(move.partition[1])
+    found: dict[int, LogDirs] = {}
+    errors: dict[int, AdapterError] = {}
+
+    async def read(broker: int) -> None:
+        describe = partial(describe_log_dirs, partitions=wanted[broker])
+        try:
+            found[broker] = await admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe)
+        except AdapterError as error:
+            errors[broker] = error
+
+    await asyncio.gather(*map(read, wanted))
+    return DiskReadings(found, errors)
+
+
+class RoomCheck:
+    """The room on the destinations under a limit, less what the moves in flight have yet to write."""
+
+    def __init__(self, disks: DiskReadings, in_flight: Iterable[Move], limit: float) -> None:
+        self._disks = disks
+        self._limit = limit
+        self._rooms = {broker: DiskRoom(found.directories, limit) for broker, found in disks.brokers.items()}
+        for move in in_flight:
+            self.reserve(move)
+
+    def objection(self, move: Move) -> str | None:
+        """Return a clause that says why a destination cannot take its new replica, or None if all can."""
+        for broker in self._rooms.keys() & move.added:
+            path = move.log_dirs.get(broker)
+            usable = open_directories(self._disks.brokers[broker].directories)
+            if not usable:
+                return f"the log directories of broker {broker} are offline or cordoned"
+            if path is not None and path not in usable:
+                return f"log directory {path} of broker {broker} is offline, cordoned or gone"
+            if not self._rooms[broker].fits(self._size_of(move), path):
+                return f"the disk of broker {broker} would be more than {100 * self._limit:g}% full"
+        return None
+
+    def reserve(self, move: Move) -> None:
+        """Subtract the bytes that a move has yet to write from the room of its destinations."""
+        for broker in self._rooms.keys() & move.added:
+            missing = self._size_of(move) - (self._disks.copied_to(broker, move) or 0)
+            self._rooms[broker].take(max(missing, 0), move.log_dirs.get(broker))
+
+    def _size_of(self, move: Move) -> int:
+        """Return the current size, or else the planned one. Without either, only a full disk is refused."""
+        size = self._disks.size_of(move)
+        return (move.size or 0) if size is None else size

@@ -1,0 +1,170 @@
+"""Measures the progress of a run: bytes copied, the rate, the time left, and whether the throttle is too low."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter, deque
+from collections.abc import Collection, Iterable, Mapping
+from typing import Final, NamedTuple
+
+from ktui.adapters.changes.reassignments.batched.disks import DiskReadings
+from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, MoveJournal
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.parsing.sizes import format_size
+from ktui.adapters.placement.model import Move
+
+WINDOW_S: Final = 60.0
+"""The time over which rates are averaged. Throttled brokers send in bursts, with up to 11 seconds between them."""
+MIN_EVIDENCE_S: Final = 12.0
+_MIN_STALL_S: Final = 30.0
+_MINUTE_S: Final = 60
+
+
+class _Copy(NamedTuple):
+    """The size of a moving partition, and the bytes that its new replicas hold together."""
+
+    size: int
+    copied: int
+
+
+class _Sample(NamedTuple):
+    """The progress at one time."""
+
+    at: float
+    copied: int
+    missing: int
+    copies: Mapping[TopicPartition, _Copy]
+
+
+class ProgressMeter:
+    """The progress of a run in bytes. A move counts with its planned size until it has been measured."""
+
+    def __init__(self, journal: MoveJournal, moves: Mapping[TopicPartition, Move]) -> None:
+        self._journal = journal
+        self._moves = moves
+        self._bytes = {key: move.moved_bytes if move.added else 0 for key, move in moves.items()}
+        """The bytes that each move copies, for the moves that were not skipped."""
+        for key in journal.skipped:
+            del self._bytes[key]
+        self._total = sum(filter(None, self._bytes.values()))
+        self._unknown = sum(size is None for size in self._bytes.values())
+        self._done = sum(self._bytes[key] or 0 for key in journal.done)
+        self._copies: dict[TopicPartition, _Copy] = {}
+        self._samples: deque[_Sample] = deque()
+
+    def end(self, move: Move, *, is_done: bool) -> None:
+        """Account for a move that has completed or was skipped."""
+        self._copies.pop(move.partition, None)
+        if is_done:
+            self._done += self._bytes[move.partition] or 0
+            return
+        self._resize(move.partition, 0)
+        self.restart()
+
+    def restart(self) -> None:
+        """Discard the rate, because a pause or a skipped move makes the earlier samples misleading."""
+        self._samples.clear()
+
+    def measure(self, disks: DiskReadings, in_flight: Iterable[Move], now: float) -> None:
+        """Record the sizes of the moves in flight. The rate becomes unknown if one of them stays unreadable."""
+        is_complete = True
+        for move in in_flight:
+            size = disks.size_of(move)
+            copied = [disks.copied_to(broker, move) for broker in move.added]
+            if size is None or None in copied:
+                is_complete = is_complete and not move.added
+                continue
+            self._resize(move.partition, size * len(copied))
+            self._copies[move.partition] = _Copy(size, sum(min(part or 0, size) for part in copied))
+        if not is_complete:
+            if self._samples and now - self._samples[-1].at > MIN_EVIDENCE_S:
+                self.restart()
+            return
+        self._samples.append(_Sample(now, self._copied, self._total - self._copied, dict(self._copies)))
+        while len(self._samples) > 1 and self._samples[1].at <= now - WINDOW_S:
+            self._samples.popleft()
+
+    def summary(self) -> str:
+        """Return the partitions and bytes so far, such as `3 of 12 partitions done, 1.2 GiB of 4.0 GiB`."""
+        journal = self._journal
+        parts = [f"{len(journal.done):,} of {format_count(len(journal.moves), 'partition')} done"]
+        if journal.skipped:
+            parts.append(f"{len(journal.skipped):,} skipped")
+        if self._total:
+            total = "copied" if self._unknown else f"of {format_size(self._total)}"
+            parts.append(f"{format_size(self._copied)} {total}")
+        return ", ".join(parts)
+
+    def forecast(self) -> str:
+        """Return the rate and the time left, such as `20.0 MiB/s, about 3 min left`."""
+        if not self._samples or self._samples[-1].at - self._samples[0].at < MIN_EVIDENCE_S:
+            return "time left unknown"
+        first, last = self._samples[0], self._samples[-1]
+        span_s = last.at - first.at
+        rate = f"{format_size(round(max(last.copied - first.copied, 0) / span_s))}/s"
+        # Producers keep adding to what is missing, so the time left depends on how fast that shrinks.
+        gained = first.missing - last.missing
+        if self._unknown or gained <= 0 or self.stall_warning():
+            return f"{rate}, time left unknown"
+        return f"{rate}, about {_format_time(last.missing * span_s / gained)} left"
+
+    def stall_warning(self) -> str | None:
+        """Return a warning if the moves to some broker are not catching up, and the throttle explains that."""
+        throttle = self._journal.settings.throttle
+        if throttle is None or not self._samples:
+            return None
+        last = self._samples[-1]
+        first = next((one for one in reversed(self._samples) if one.at <= last.at - _MIN_STALL_S), None)
+        if first is None:
+            return None
+        for broker, written, needed in self._stalled_brokers(
+            first, last, first.copies.keys() & last.copies.keys()
+        ):
+            if needed >= throttle:
+                return (
+                    f"The throttle is too low for the moves to broker {broker} ever to finish: producers write "
+                    f"{format_size(written)}/s to those partitions. Stop ktui and run {RESUME_COMMAND} with a "
+                    f"--throttle well above {math.ceil(needed / 1_000):d}k."
+                )
+        return None
+
+    def _stalled_brokers(
+        self, first: _Sample, last: _Sample, keys: Collection[TopicPartition]
+    ) -> list[tuple[int, int, int]]:
+        """Return each destination that has not gained on its leaders, with the bytes per second written and needed.
+
+        A leader counts what it sends to its in-sync followers against the throttle too.
+        """
+        gained, written, needed = Counter[int](), Counter[int](), Counter[int]()
+        for key in keys:
+            move, before, after = self._moves[key], first.copies[key], last.copies[key]
+            growth = after.size - before.size
+            for broker in move.added:
+                gained[broker] += (after.copied - before.copied) // len(move.added) - growth
+                written[broker] += growth
+                needed[broker] += growth * (len(move.before) - 1 + len(move.added))
+        span_s = last.at - first.at
+        return [
+            (broker, round(written[broker] / span_s), round(needed[broker] / span_s))
+            for broker in sorted(gained)
+            if gained[broker] <= 0
+        ]
+
+    @property
+    def _copied(self) -> int:
+        return self._done + sum(copy.copied for copy in self._copies.values())
+
+    def _resize(self, key: TopicPartition, size: int) -> None:
+        """Replace the bytes that a move is expected to copy."""
+        old, self._bytes[key] = self._bytes[key], size
+        self._total += size - (old or 0)
+        self._unknown -= old is None
+
+
+def _format_time(seconds: float) -> str:
+    """Format an estimate, such as `40 s`, `3 min` or `2 h 5 min`."""
+    if seconds < _MINUTE_S:
+        return f"{max(round(seconds), 1)} s"
+    hours, minutes = divmod(round(seconds / _MINUTE_S), _MINUTE_S)
+    return f"{hours:,} h {minutes} min" if hours else f"{minutes} min"

@@ -1,0 +1,72 @@
+"""The messages about a run that has ended or was interrupted."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Collection, Iterator
+from typing import Final
+
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.plan import ChangeStage
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
+from ktui.adapters.changes.reassignments.batched.journal import HOW_TO_CONTINUE, MoveJournal
+from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
+from ktui.adapters.changes.reassignments.reassignment_file import rollback_note
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
+from ktui.adapters.client.types import TopicPartition
+
+_MAX_REASONS: Final = 10
+_WHAT_CONTINUES: Final = (
+    "Reassignments in progress continue on the cluster, but no more are started, and any throttle stays set."
+)
+
+
+def interruption_text(stage: ChangeStage) -> str:
+    """Return what an operation that calls `run_moves` or `abandon_moves` reports when it is interrupted."""
+    if stage is ChangeStage.CHECKING:
+        return "Interrupted: nothing was changed."
+    return f"Interrupted. {_WHAT_CONTINUES} {HOW_TO_CONTINUE}"
+
+
+def finished_evidence(
+    journal: MoveJournal, unelected: Collection[TopicPartition], throttle_notes: tuple[str, ...]
+) -> ChangeEvidence:
+    """Return the evidence for a run in which every move has ended and the throttles are removed."""
+    count = format_count(len(journal.moves), "partition")
+    text = f"Reassigned {len(journal.done):,} of {count}." if journal.skipped else f"Reassigned {count}."
+    notes = [*_skip_notes(journal), *throttle_notes]
+    if unelected:
+        topics = shlex.join(sorted({topic for topic, _ in unelected}))
+        notes.append(
+            f"The new preferred leader of {name_partitions(unelected)} could not be elected. To try again, run: "
+            f"ktui partition elect {topics}"
+        )
+    if journal.done:
+        notes.append(rollback_note(journal.rollback_path))
+    return ChangeEvidence(None, True, done=text, is_whole=not journal.skipped, notes=tuple(notes))
+
+
+def stopped_evidence(journal: MoveJournal, why: str, *, is_resumable: bool = True) -> ChangeEvidence:
+    """Return the evidence for a run that this process had to leave unfinished. `why` is a clause."""
+    count = f"{len(journal.done):,} of {format_count(len(journal.moves), 'partition')}"
+    notes = (_WHAT_CONTINUES, HOW_TO_CONTINUE) if is_resumable else ()
+    return ChangeEvidence(None, False, unseen=f"Stopped after {count}: {why.rstrip('.')}.", notes=notes)
+
+
+def throttle_obstacle(journal: MoveJournal, view: ClusterView) -> str | None:
+    """Return a clause about the brokers that are down and still throttled, if there are any."""
+    down = sorted(journal.earlier_rates.keys() - view.up)
+    return f"{brokers_with_verb(down)} down and still throttled" if down else None
+
+
+def _skip_notes(journal: MoveJournal) -> Iterator[str]:
+    """Yield one note for each reason why moves were skipped."""
+    by_reason: dict[str, list[TopicPartition]] = {}
+    for key, reason in journal.skipped.items():
+        by_reason.setdefault(reason, []).append(key)
+    groups = list(by_reason.items())
+    for reason, keys in groups[:_MAX_REASONS]:
+        yield f"Skipped {name_partitions(keys)}: {reason}."
+    if others := [key for _, keys in groups[_MAX_REASONS:] for key in keys]:
+        yield f"Skipped {name_partitions(others)} for other reasons."

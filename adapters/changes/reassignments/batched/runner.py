@@ -1,0 +1,140 @@
+"""Runs the moves of a journal to their end, pausing while the cluster is unhealthy or cannot be read."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from typing import Final
+
+from ktui.adapters.changes.evidence import ChangeEvidence, with_message
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.abandon import abandon_locked
+from ktui.adapters.changes.reassignments.batched.cluster_watch import read_view
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import JournalFile, open_journal
+from ktui.adapters.changes.reassignments.batched.outcome import (
+    finished_evidence,
+    stopped_evidence,
+    throttle_obstacle,
+)
+from ktui.adapters.changes.reassignments.batched.scheduler import MoveScheduler
+from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
+from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable
+from ktui.adapters.common.errors import AdapterError, RequestError
+
+_IDLE_POLL_FACTOR: Final = 5
+"""The multiple of the usual poll interval that is used after a round in which no move started or ended."""
+_REPORT_FACTOR: Final = 25
+"""The time between two progress reports, as a multiple of the usual poll interval. A pause is reported at once."""
+
+
+async def run_moves(
+    context: ApplyContext, journal: MoveJournal, settings: BatchSettings | None = None
+) -> ChangeEvidence:
+    """Start or resume a run, and return once every move has ended and the throttles are removed.
+
+    `settings` replace those of the journal. Raises RequestError if another run is unfinished or in progress, or
+    if the cluster refuses a new run before any move has started, and ConfigError if a file is unusable.
+    """
+    async with open_journal(journal) as file:
+        if file.journal.is_abandoned:
+            return await abandon_locked(context, file)
+        file.journal.settings = settings or file.journal.settings
+        context.report_waiting(f"The original assignment is saved in {file.journal.rollback_path}")
+        run = await asyncio.to_thread(_Run, context, file)
+        try:
+            return await run.run()
+        except AdapterError as error:
+            if await run.discard_if_unstarted():
+                raise with_message(error, f"Nothing was reassigned: {str(error).rstrip('.')}.") from error
+            return stopped_evidence(file.journal, str(error))
+
+
+class _Run:
+    """The loop of one process over a locked journal."""
+
+    def __init__(self, context: ApplyContext, file: JournalFile) -> None:
+        self._context = context
+        self._file = file
+        self._journal = file.journal
+        self._throttles = RunThrottles(context, file)
+        self._scheduler = MoveScheduler(context, file, self._throttles)
+        self._pause: str | None = None
+        self._report_at = 0.0
+
+    async def run(self) -> ChangeEvidence:
+        """Repeat rounds until the run has ended. Raises an AdapterError that waiting cannot fix."""
+        journal = self._journal
+        while True:
+            if self._file.should_stop:
+                return stopped_evidence(
+                    journal, "another ktui process is cancelling the run", is_resumable=False
+                )
+            before = self._position()
+            try:
+                pause = await self._round()
+            except AdapterError as error:
+                if _is_permanent(error):
+                    raise
+                pause = f"a request to the cluster failed ({str(error).rstrip('.')})"
+                self._scheduler.meter.restart()
+            if not journal.has_remaining and not journal.has_throttles:
+                await self._file.delete()
+                return finished_evidence(journal, self._scheduler.unelected, self._throttles.notes)
+            self._report(pause)
+            is_idle = self._position() == before
+            await asyncio.sleep(self._context.patience.poll_s * (_IDLE_POLL_FACTOR if is_idle else 1))
+
+    async def discard_if_unstarted(self) -> bool:
+        """Remove the throttles and files of a new run that has started no move, and return whether that worked."""
+        journal = self._journal
+        if not journal.is_new or journal.in_flight or journal.done or journal.skipped:
+            return False
+        deadline = self._context.patience.deadline()
+        with contextlib.suppress(AdapterError, OSError):
+            while journal.has_throttles:
+                await self._throttles.remove(
+                    await read_view(self._context.admin, journal, self._context.timeout_s)
+                )
+                if not await self._context.patience.pause(deadline):
+                    return False
+            await self._file.delete()
+            journal.rollback_path.unlink(missing_ok=True)
+            return True
+        return False
+
+    async def _round(self) -> str | None:
+        """Advance the moves, or remove the throttles after the last. Return a clause about any pause."""
+        view = await read_view(self._context.admin, self._journal, self._context.timeout_s)
+        if self._journal.has_remaining:
+            return await self._scheduler.advance(view)
+        await self._throttles.remove(view)
+        return throttle_obstacle(self._journal, view)
+
+    def _position(self) -> tuple[int, int, int]:
+        return len(self._journal.done), len(self._journal.skipped), len(self._journal.in_flight)
+
+    def _report(self, pause: str | None) -> None:
+        """Report the progress if that is due, or if the run has paused or continued."""
+        if pause == self._pause and time.monotonic() < self._report_at:
+            return
+        self._pause = pause
+        self._report_at = time.monotonic() + _REPORT_FACTOR * self._context.patience.poll_s
+        meter = self._scheduler.meter
+        if pause is not None:
+            text = f"Paused: {pause}. ktui continues automatically. {meter.summary()}."
+        elif not self._journal.has_remaining:
+            text = f"Removing the throttle: {meter.summary()}."
+        else:
+            text = (
+                f"Reassigning: {meter.summary()}, {meter.forecast()}. {meter.stall_warning() or ''}".rstrip()
+            )
+        self._context.report_waiting(text)
+
+
+def _is_permanent(error: AdapterError) -> bool:
+    """Return whether an error will recur until someone changes a permission, a policy or a file."""
+    if isinstance(error, RequestError):
+        return not is_retriable(error.code) and error.code != ErrorCode.UNKNOWN_SERVER_ERROR
+    return not error.is_retriable

@@ -1,0 +1,239 @@
+"""Advances the moves of a run by one round: notes those that have ended, and starts the next ones."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection
+from typing import Final
+
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.cluster_watch import (
+    ClusterView,
+    ReplicationWatch,
+    read_topics,
+)
+from ktui.adapters.changes.reassignments.batched.disks import RoomCheck, read_disks
+from ktui.adapters.changes.reassignments.batched.journal import Baseline, MoveState
+from ktui.adapters.changes.reassignments.batched.journal_file import JournalFile
+from ktui.adapters.changes.reassignments.batched.meter import ProgressMeter
+from ktui.adapters.changes.reassignments.batched.queue import MoveQueue
+from ktui.adapters.changes.reassignments.batched.requests import (
+    elect_leaders,
+    is_inconclusive,
+    name_log_dirs,
+    send_reassignments,
+)
+from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
+from ktui.adapters.changes.reassignments.batched.verdicts import (
+    Verdict,
+    find_partition,
+    judge_move,
+    pause_reason,
+)
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import AuthorizationError, NotSupportedError
+from ktui.adapters.placement.model import Move
+
+_DELETION_WAIT_FACTOR: Final = 6
+"""The time for a broker to free the space of a removed replica, as a multiple of the usual wait. That makes 90
+seconds, against the 60 of `log.segment.delete.delay.ms`.
+"""
+_MEASURE_FACTOR: Final = 10
+"""The time between two readings of the sizes, as a multiple of the usual poll interval."""
+
+
+class MoveScheduler:
+    """The moves of one run. A round that raises AdapterError can be repeated."""
+
+    def __init__(self, context: ApplyContext, file: JournalFile, throttles: RunThrottles) -> None:
+        self._context = context
+        self._file = file
+        self._journal = journal = file.journal
+        self._throttles = throttles
+        self._watch = ReplicationWatch(context.admin)
+        self._moves = {move.partition: move for move in journal.moves}
+        remaining = journal.remaining
+        self._queue = MoveQueue(move for move in remaining if move.partition not in journal.in_flight)
+        self._sources = {broker for move in remaining for broker in move.before}
+        self._destinations = {broker for move in remaining for broker in move.added}
+        self._postponed: list[Move] = []
+        """The moves that could not start. They get a second and last attempt after all others."""
+        self._retried: set[TopicPartition] = set()
+        self._doubted_since: dict[TopicPartition, float] = {}
+        self._freed_at: dict[int, float] = {}
+        """The last time at which each broker lost a replica."""
+        self._measure_at = 0.0
+        self.meter = ProgressMeter(journal, self._moves)
+        self.unelected: set[TopicPartition] = set()
+        """The completed moves whose new preferred leader could not be elected."""
+
+    async def advance(self, view: ClusterView) -> str | None:
+        """Run one round, and return a clause that says why no move may start, if that is so."""
+        baseline = self._journal.baseline or await self._record_baseline(view)
+        await self._settle(view, baseline)
+        reason = await self._check_health(view, baseline)
+        if reason is None:
+            await self._start(view, baseline)
+        await self._file.save()
+        await self._throttles.cover(view, self._in_flight)
+        if reason is not None:
+            self.meter.restart()
+        if time.monotonic() >= self._measure_at:
+            disks = await read_disks(self._context.admin, self._in_flight, view.up)
+            self.meter.measure(disks, self._in_flight, time.monotonic())
+            self._measure_at = time.monotonic() + _MEASURE_FACTOR * self._context.patience.poll_s
+        return reason or self._retry_postponed()
+
+    @property
+    def _in_flight(self) -> list[Move]:
+        return [self._moves[key] for key in self._journal.in_flight]
+
+    async def _record_baseline(self, view: ClusterView) -> Baseline:
+        """Record the topic IDs, and the faults that are not this run's doing and must not pause it."""
+        await self._watch.refresh()
+        names, known = {topic for topic, _ in self._moves}, self._watch.topic_ids
+        self._journal.baseline = Baseline(
+            {name: topic_id for name in sorted(names) if (topic_id := known.get(name)) is not None},
+            frozenset(self._sources - self._destinations - view.up),
+            self._watch.under_replicated(view),
+        )
+        return self._journal.baseline
+
+    async def _settle(self, view: ClusterView, baseline: Baseline) -> None:
+        """Update the states of the moves in flight."""
+        in_flight = self._in_flight
+        topics = await read_topics(self._context.admin, in_flight)
+        verdicts: list[tuple[Move, Verdict]] = []
+        to_elect: list[TopicPartition] = []
+        for move in in_flight:
+            verdict = judge_move(move, self._journal.state_of(move.partition), view, topics, baseline)
+            if verdict.may_be_stale and not self._has_lasted(move):
+                continue
+            self._doubted_since.pop(move.partition, None)
+            verdicts.append((move, verdict))
+            partition = find_partition(topics, move) if verdict.state is MoveState.DONE else None
+            # Kafka replaces a leader only if it is removed. Leaders that the plan does not change are left alone.
+            if partition is not None and move.after[0] not in (move.before[0], partition.leader):
+                to_elect.append(move.partition)
+        self.unelected |= await elect_leaders(self._context, to_elect)
+        for move, verdict in verdicts:
+            self._record(move, verdict)
+        self._queue.put_back(move for move, verdict in verdicts if verdict.state is MoveState.PENDING)
+        await self._file.save()
+
+    def _has_lasted(self, move: Move) -> bool:
+        """Return whether a move has been neither listed nor complete for longer than metadata can lag."""
+        since = self._doubted_since.setdefault(move.partition, time.monotonic())
+        return time.monotonic() - since >= self._context.patience.wait_s
+
+    def _record(self, move: Move, verdict: Verdict) -> None:
+        """Apply a verdict to the journal and the progress."""
+        self._journal.set_state(move.partition, verdict.state, verdict.reason)
+        if verdict.state in (MoveState.DONE, MoveState.SKIPPED):
+            self.meter.end(move, is_done=verdict.state is MoveState.DONE)
+        if verdict.state is MoveState.DONE:
+            self._freed_at |= dict.fromkeys(move.removed, time.monotonic())
+
+    async def _check_health(self, view: ClusterView, baseline: Baseline) -> str | None:
+        """Return why the run must pause, or None if the cluster is no worse than when the run began."""
+        if not self._journal.has_remaining:
+            return None
+        baseline.down_brokers -= view.up
+        if down := (self._sources | self._destinations) - view.up - baseline.down_brokers:
+            return pause_reason(down, ())
+        if not self._queue:
+            return None
+        await self._watch.refresh()
+        short = self._watch.under_replicated(view)
+        baseline.under_replicated &= short
+        return pause_reason((), short - baseline.under_replicated - self._journal.in_flight.keys())
+
+    async def _start(self, view: ClusterView, baseline: Baseline) -> None:
+        """Start the moves that have a free slot and pass the checks."""
+        candidates = self._queue.take(self._in_flight, self._journal.settings.moves_per_broker)
+        if not candidates:
+            return
+        try:
+            moves = await self._with_room(view, await self._unchanged(view, baseline, candidates))
+            refused = await name_log_dirs(self._context, moves)
+            for key, reason in refused.items():
+                self._postpone(self._moves[key], reason)
+            if moves := [move for move in moves if move.partition not in refused]:
+                await self._throttles.cover(view, self._in_flight, moves)
+                await self._send(moves)
+        finally:
+            postponed = {move.partition for move in self._postponed[-len(candidates) :]}
+            self._queue.put_back(
+                move
+                for move in candidates
+                if self._journal.state_of(move.partition) is MoveState.PENDING
+                and move.partition not in postponed
+            )
+
+    async def _unchanged(self, view: ClusterView, baseline: Baseline, moves: Collection[Move]) -> list[Move]:
+        """Return the moves whose partitions still have their planned replicas, and record the others."""
+        topics = await read_topics(self._context.admin, moves)
+        verdicts = [(move, judge_move(move, MoveState.PENDING, view, topics, baseline)) for move in moves]
+        for move, verdict in verdicts:
+            self._record(move, verdict)
+        return [move for move, verdict in verdicts if verdict.state is MoveState.PENDING]
+
+    async def _with_room(self, view: ClusterView, moves: Collection[Move]) -> list[Move]:
+        """Return the moves whose destinations stay under the limit, and postpone the others."""
+        destinations = {broker for move in moves for broker in move.added}
+        arriving = [move for move in self._in_flight if not destinations.isdisjoint(move.added)]
+        disks = await read_disks(self._context.admin, (*arriving, *moves), view.up)
+        disks.require(destinations)
+        for move in (*arriving, *moves):
+            if disks.size_of(move) is None:
+                disks.require(move.before)
+        room, fitting = RoomCheck(disks, arriving, self._journal.settings.limit), []
+        for move in moves:
+            if reason := room.objection(move):
+                self._postpone(move, reason)
+            else:
+                room.reserve(move)
+                fitting.append(move)
+        return fitting
+
+    async def _send(self, moves: Collection[Move]) -> None:
+        """Send the reassignments. A move without a conclusive response stays SENDING until the cluster shows more."""
+        for move in moves:
+            self._journal.set_state(move.partition, MoveState.SENDING)
+        await self._file.save()
+        try:
+            results = await send_reassignments(self._context, {move.partition: move.after for move in moves})
+        except (AuthorizationError, NotSupportedError):
+            for move in moves:
+                self._journal.set_state(move.partition, MoveState.PENDING)
+            raise
+        for move in moves:
+            result = results.get(move.partition)
+            if result is None or is_inconclusive(result):
+                continue
+            if result.code:
+                self._postpone(move, f"the controller refused the reassignment ({result.reason})")
+            else:
+                self._journal.set_state(move.partition, MoveState.RUNNING)
+
+    def _postpone(self, move: Move, reason: str) -> None:
+        """Set a move aside until the others have ended, or skip it if this was its second attempt."""
+        if move.partition in self._retried:
+            self._record(move, Verdict(MoveState.SKIPPED, reason))
+        else:
+            self._journal.set_state(move.partition, MoveState.PENDING)
+            self._postponed.append(move)
+
+    def _retry_postponed(self) -> str | None:
+        """Queue the postponed moves once nothing else is left, or return a clause about what they wait for."""
+        if self._queue or self._journal.in_flight or not self._postponed:
+            return None
+        settled_before = time.monotonic() - _DELETION_WAIT_FACTOR * self._context.patience.wait_s
+        destinations = {broker for move in self._postponed for broker in move.added}
+        for broker in sorted(destinations & self._freed_at.keys()):
+            if self._freed_at[broker] > settled_before:
+                return f"broker {broker} has yet to free the disk space of the replicas that it gave up"
+        self._retried.update(move.partition for move in self._postponed)
+        self._queue.put_back(self._postponed)
+        self._postponed = []
+        return None

@@ -1,0 +1,81 @@
+"""Decides from the cluster's state whether a move may start, how it has ended, and whether the run must pause."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping
+from typing import Final, NamedTuple
+
+from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
+from ktui.adapters.changes.reassignments.batched.journal import Baseline, MoveState
+from ktui.adapters.changes.topics.warnings import brokers_with_verb
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.placement.model import Move
+
+TOPIC_DELETED: Final = "the topic was deleted"
+TOPIC_RECREATED: Final = "the topic was deleted and recreated"
+_MAX_NAMED: Final = 3
+
+
+class Verdict(NamedTuple):
+    """The state that the cluster shows for a move. `reason` says why the move is skipped."""
+
+    state: MoveState
+    reason: str = ""
+    may_be_stale: bool = False
+    """Whether a broker with outdated metadata would lead to the same verdict."""
+
+
+def find_partition(topics: Mapping[str, TopicDescription], move: Move) -> Partition | None:
+    """Return the metadata of a move's partition, or None if it does not exist."""
+    name, index = move.partition
+    rows = topics[name].partitions if name in topics else ()
+    return rows[index] if index < len(rows) else None
+
+
+def judge_move(
+    move: Move,
+    state: MoveState,
+    view: ClusterView,
+    topics: Mapping[str, TopicDescription],
+    baseline: Baseline,
+) -> Verdict:
+    """Compare a move that is pending or in flight with the cluster. `topics` must be read after `view`."""
+    topic, partition = topics.get(move.partition[0]), find_partition(topics, move)
+    if topic is None:
+        return Verdict(MoveState.SKIPPED, TOPIC_DELETED)
+    if partition is None or (
+        topic.id is not None and baseline.topic_ids.get(topic.name, topic.id) != topic.id
+    ):
+        return Verdict(MoveState.SKIPPED, TOPIC_RECREATED)
+    if view.is_running(move):
+        return Verdict(MoveState.RUNNING)
+    if move.partition in view.running:
+        return Verdict(MoveState.SKIPPED, "someone else started another reassignment")
+    is_reorder = set(move.before) == set(move.after)
+    if partition.replicas == move.after or (set(partition.replicas) == set(move.after) and not is_reorder):
+        return Verdict(MoveState.DONE)
+    was_sent = state is not MoveState.PENDING
+    if state is MoveState.RUNNING and set(partition.replicas) == set(move.before):
+        return Verdict(MoveState.SKIPPED, "someone else cancelled the reassignment", may_be_stale=True)
+    if partition.replicas != move.before:
+        return Verdict(MoveState.SKIPPED, "someone else changed the replicas", may_be_stale=was_sent)
+    if partition.leader < 0 and not was_sent:
+        return Verdict(MoveState.SKIPPED, "the partition has no leader to copy from")
+    return Verdict(MoveState.PENDING, may_be_stale=was_sent)
+
+
+def pause_reason(down: Collection[int], under_replicated: Collection[TopicPartition]) -> str | None:
+    """Return a clause about the brokers that are down or else the under-replicated partitions, if there are any."""
+    if down:
+        return f"{brokers_with_verb(sorted(down))} down"
+    if under_replicated:
+        return f"{name_partitions(under_replicated)} became under-replicated"
+    return None
+
+
+def name_partitions(partitions: Iterable[TopicPartition]) -> str:
+    """List the first few partitions and count the rest, as in `a-0, a-1, b-0 and 4 more`."""
+    ordered = sorted(partitions)
+    names = ", ".join(f"{topic}-{index}" for topic, index in ordered[:_MAX_NAMED])
+    return names if len(ordered) <= _MAX_NAMED else f"{names} and {len(ordered) - _MAX_NAMED:,} more"

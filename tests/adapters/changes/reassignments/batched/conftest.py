@@ -1,0 +1,20 @@
+from __future__ import annotations
+
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.changes.reassignments import reassignment_file
+from ktui.adapters.changes.reassignments.batched import cluster_watch, journal_file
+from ktui.adapters.common.atomic_file import write_atomically
+from tests.adapters.changes.reassignments.batched.moving_cluster import MovingCluster
+
+
+@pytest.fixture
+def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> MovingCluster:
+    """Return a simulated cluster that is read in full every round, with files that are not synced, for speed."""
+    monkeypatch.setattr(cluster_watch, "_REST_FACTOR", 0)
+    for module in (journal_file, reassignment_file):
+        monkeypatch.setattr(module, "write_atomically", partial(write_atomically, sync=False))
+    return MovingCluster(state_folder=tmp_path)

@@ -1,0 +1,66 @@
+"""The rate, the time estimate and the warning about a throttle that is too low."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+from ktui.adapters.changes.reassignments.batched.disks import DiskReadings
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.meter import ProgressMeter
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.placement.model import Move
+
+MIB = 2**20
+MOVING = Move(("orders", 0), (1, 2), (1, 4), 100 * MIB)
+WAITING = Move(("orders", 1), (1, 2), (1, 4), 200 * MIB)
+
+
+def measured(seconds: int, copied: float, written: float = 0, waiting: Move = WAITING) -> ProgressMeter:
+    """Return a meter after some seconds of copying and producing at these rates in MiB/s, throttled to 1 MiB/s."""
+    moves = {move.partition: move for move in (MOVING, waiting)}
+    meter = ProgressMeter(MoveJournal.create(Path(), "a", moves.values(), BatchSettings(MIB)), moves)
+    for now in range(seconds + 1):
+        sizes = {1: 100 + written * now, 4: copied * now}
+        brokers = {broker: LogDirs((), {"orders": {0: int(size * MIB)}}) for broker, size in sizes.items()}
+        meter.measure(DiskReadings(brokers, {}), [MOVING], now)
+    return meter
+
+
+def test_the_time_left_is_unknown_until_there_is_evidence() -> None:
+    meter = measured(5, copied=1)
+    assert meter.summary() == "0 of 2 partitions done, 5.0 MiB of 300.0 MiB"
+    assert meter.forecast() == "time left unknown"
+
+
+def test_the_time_left_allows_for_what_producers_write() -> None:
+    assert measured(60, copied=1).forecast() == "1.0 MiB/s, about 4 min left"
+    assert measured(60, copied=1, written=0.5).forecast() == "1.0 MiB/s, about 9 min left"
+    assert measured(60, copied=1, written=0.5).stall_warning() is None
+
+
+def test_an_unknown_size_is_not_counted_as_zero() -> None:
+    meter = measured(60, copied=1, waiting=replace(WAITING, size=None))
+    assert meter.summary() == "0 of 2 partitions done, 60.0 MiB copied"
+    assert meter.forecast() == "1.0 MiB/s, time left unknown"
+
+
+def test_a_throttle_below_the_write_rate_is_named() -> None:
+    assert measured(20, copied=1, written=2).stall_warning() is None
+    meter = measured(40, copied=1, written=2)
+    assert meter.forecast() == "1.0 MiB/s, time left unknown"
+    assert meter.stall_warning() == (
+        "The throttle is too low for the moves to broker 4 ever to finish: producers write 2.0 MiB/s to those "
+        "partitions. Stop ktui and run ktui partition balance --resume with a --throttle well above 4195k."
+    )
+
+
+def test_a_stall_without_writes_is_not_blamed_on_the_throttle() -> None:
+    meter = measured(40, copied=0)
+    assert (meter.stall_warning(), meter.forecast()) == (None, "0 bytes/s, time left unknown")
+
+
+def test_the_rate_expires_while_a_destination_cannot_be_read() -> None:
+    meter = measured(30, copied=1)
+    meter.measure(DiskReadings({1: LogDirs((), {"orders": {0: 100 * MIB}})}, {}), [MOVING], 50)
+    assert meter.forecast() == "time left unknown"

@@ -1,0 +1,387 @@
+"""Scheduling, limits, pauses and interference during a batched reassignment."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.changes.reassignments.batched import scheduler
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.changes.reassignments.throttle import (
+    FOLLOWER_RATE,
+    FOLLOWER_REPLICAS,
+    LEADER_RATE,
+    LEADER_REPLICAS,
+)
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.errors import AuthorizationError, ConnectionLostError, NoResponseError, RequestError
+from tests.adapters.changes.fake_admin import SECOND_ID
+from tests.adapters.changes.reassignments.batched.moving_cluster import SETTINGS, SIZE, MovingCluster
+
+ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
+TO_FOUR = ((1, 2), (1, 4))
+FIRST, SECOND, THIRD = (("orders", index) for index in range(3))
+
+
+def on_first_start(cluster: MovingCluster, action: Callable[[], object]) -> None:
+    def hook(_: TopicPartition) -> None:
+        if len(cluster.started) == 1:
+            action()
+
+    cluster.on_start = hook
+
+
+def recover_during_pause(cluster: MovingCluster, recover: Callable[[], object]) -> list[int]:
+    """End a fault ten ticks into the pause. The returned list receives the number of moves started by then."""
+    started: list[int] = []
+    paused_ticks: list[int] = []
+
+    def on_tick() -> None:
+        if cluster.reports[-1].startswith("Paused"):
+            paused_ticks.append(cluster.ticks)
+        if len(paused_ticks) == 10 and not started:
+            started.append(len(cluster.started))
+            recover()
+
+    cluster.on_tick = on_tick
+    return started
+
+
+async def test_no_broker_has_more_than_its_share_of_moves(cluster: MovingCluster) -> None:
+    moves = cluster.plan(*[((1, 2), (4, 2)), ((2, 3), (2, 4)), ((1, 2), (3, 2)), ((3, 1), (3, 2))] * 4)
+    cluster.duration = lambda key: 1 + key[1] % 3
+    peaks = Counter[tuple[str, int]]()
+
+    def count(_: TopicPartition) -> None:
+        now = Counter[tuple[str, int]]()
+        for move in cluster.copying.values():
+            now.update(("in", broker) for broker in set(move.after) - set(move.before))
+            now.update(("out", broker) for broker in set(move.before) - set(move.after) | {move.before[0]})
+        peaks.update(now - peaks)
+
+    cluster.on_start = count
+    evidence = await cluster.run(moves)
+    assert (evidence.done, evidence.is_whole) == ("Reassigned 16 partitions.", True)
+    assert max(peaks.values()) == peaks["in", 4] == peaks["out", 1] == 2
+    assert [cluster.row(move.partition).replicas for move in moves] == [move.after for move in moves]
+    assert sorted(cluster.started) == [move.partition for move in moves]
+    assert (cluster.throttles, cluster.journal()) == ({}, None)
+
+
+async def test_a_slow_move_does_not_hold_up_the_other_slot(cluster: MovingCluster) -> None:
+    cluster.duration = lambda key: 30 if key == FIRST else 1
+    beside_the_slow_one: list[bool] = []
+    cluster.on_start = lambda _: beside_the_slow_one.append(FIRST in cluster.copying)
+    await cluster.run(cluster.plan(*[TO_FOUR] * 6))
+    assert beside_the_slow_one == [True] * 6
+
+
+async def test_only_the_moves_in_flight_are_throttled(cluster: MovingCluster) -> None:
+    def check(key: TopicPartition) -> None:
+        index = key[1]
+        rates = {LEADER_RATE: "5000", FOLLOWER_RATE: "5000"}
+        lists = {LEADER_REPLICAS: f"{index}:1,{index}:2", FOLLOWER_REPLICAS: f"{index}:4"}
+        assert cluster.throttles == {"1": rates, "2": rates, "4": rates, "orders": lists}
+
+    cluster.on_start = check
+    await cluster.run(cluster.plan(TO_FOUR, TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert len(cluster.started) == 3
+
+
+async def test_a_throttle_that_was_cleared_is_set_again_for_the_next_move(cluster: MovingCluster) -> None:
+    throttled: list[set[str]] = []
+
+    def clear(_: TopicPartition) -> None:
+        throttled.append(set(cluster.throttles))
+        cluster.settings.clear()
+
+    cluster.on_start = clear
+    await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert throttled == [{"1", "2", "4", "orders"}] * 2
+
+
+async def test_the_rollback_file_is_saved_before_the_first_change(cluster: MovingCluster) -> None:
+    def check(_: ApiKey) -> None:
+        (path,) = (cluster.state_folder / "rollbacks").iterdir()
+        assert read_reassignment_file(path) == {FIRST: (1, 2), SECOND: (3, 2)}
+
+    cluster.before_request = check
+    evidence = await cluster.run(cluster.plan(TO_FOUR, ((3, 2), (3, 4))))
+    (path,) = (cluster.state_folder / "rollbacks").iterdir()
+    assert evidence.notes == (
+        f"To roll back, run: ktui partition reassign --reassignment-json-file {path} --execute",
+    )
+
+
+async def test_the_log_directory_is_named_before_the_replica_exists(cluster: MovingCluster) -> None:
+    cluster.directories = ("/a", "/b")
+    first, second = cluster.plan(TO_FOUR, TO_FOUR)
+    seen: list[str] = []
+    cluster.on_start = lambda key: seen.append(cluster.named_dirs[4, key])
+    evidence = await cluster.run([replace(first, log_dirs={4: "/b"}), replace(second, log_dirs={4: "/c"})])
+    assert seen == ["/b"]
+    assert "Skipped orders-1: log directory /c of broker 4 is offline, cordoned or gone." in evidence.notes
+
+
+async def test_a_move_whose_log_directory_is_refused_does_not_start(cluster: MovingCluster) -> None:
+    cluster.codes[ApiKey.ALTER_REPLICA_LOG_DIRS] = ErrorCode.KAFKA_STORAGE_ERROR
+    evidence = await cluster.run([replace(cluster.plan(TO_FOUR)[0], log_dirs={4: "/data"})])
+    assert (cluster.started, evidence.is_whole) == ([], False)
+    assert "broker 4 refused log directory /data" in evidence.notes[0]
+
+
+@pytest.mark.parametrize("duration", [1, 8], ids=["arrived", "in-flight"])
+async def test_the_limit_counts_current_sizes_and_moves_in_flight(
+    cluster: MovingCluster, duration: int
+) -> None:
+    moves = cluster.plan(TO_FOUR, TO_FOUR, TO_FOUR, TO_FOUR)
+    cluster.duration = lambda key: duration if key == FIRST else 1
+    cluster.other_bytes[4] = 81 * SIZE
+    cluster.sizes[THIRD] = 2 * SIZE + 1  # It has grown since the plan was made.
+    evidence = await cluster.run(moves)
+    assert cluster.started == [FIRST, SECOND, ("orders", 3)]
+    assert (evidence.done, evidence.is_whole) == ("Reassigned 3 of 4 partitions.", False)
+    assert evidence.notes[0] == "Skipped orders-2: the disk of broker 4 would be more than 85% full."
+
+
+async def test_a_move_that_does_not_fit_waits_for_the_moves_that_make_room(
+    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def end_wait(report: str) -> None:
+        if report.startswith("Paused"):
+            monkeypatch.setattr(scheduler, "_DELETION_WAIT_FACTOR", 0)
+
+    cluster.other_bytes[4], cluster.wait_s, cluster.on_report = 84 * SIZE, 10, end_wait
+    evidence = await cluster.run(cluster.plan(TO_FOUR, ((3, 4), (3, 2))))
+    assert (cluster.started, evidence.is_whole) == ([SECOND, FIRST], True)
+    assert any("broker 4 has yet to free the disk space" in report for report in cluster.reports)
+
+
+async def test_a_new_under_replicated_partition_pauses_the_run(cluster: MovingCluster) -> None:
+    cluster.put("other", ((2, 3), (2, 3)))
+    cluster.edit(("other", 0), isr=(2,))
+    on_first_start(cluster, lambda: cluster.edit(("other", 1), isr=(2,)))
+    started = recover_during_pause(cluster, lambda: cluster.edit(("other", 1), isr=(3, 2)))
+    evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert (started, evidence.done) == ([1], "Reassigned 2 partitions.")
+    pauses = {report.partition(". ")[0] for report in cluster.reports if report.startswith("Paused")}
+    assert pauses == {"Paused: other-1 became under-replicated"}
+
+
+async def test_a_partition_that_recovers_and_fails_again_pauses_the_run(cluster: MovingCluster) -> None:
+    cluster.put("other", ((2, 3),))
+    cluster.edit(("other", 0), isr=(2,))
+    cluster.on_start = lambda key: cluster.edit(("other", 0), isr=(2,) if key == SECOND else (2, 3))
+    started = recover_during_pause(cluster, lambda: cluster.edit(("other", 0), isr=(2, 3)))
+    await cluster.run(cluster.plan(TO_FOUR, TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert started == [2]
+
+
+async def test_another_reassignment_is_no_fault_and_keeps_the_rates(cluster: MovingCluster) -> None:
+    cluster.put("other", ((2,),))
+    cluster.duration = lambda key: 1_000 if key[0] == "other" else 2
+    on_first_start(cluster, lambda: cluster.reassign(("other", 0), (3,)))
+    evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert not any(report.startswith("Paused") for report in cluster.reports)
+    assert set(cluster.throttles) == {"2"}
+    assert evidence.notes[0].startswith("The throttle remains on broker 2")
+
+
+@pytest.mark.parametrize("broker", [2, 4], ids=["source", "destination"])
+async def test_a_broker_that_goes_down_pauses_the_run(cluster: MovingCluster, broker: int) -> None:
+    on_first_start(cluster, lambda: cluster.stop(broker))
+    started = recover_during_pause(cluster, lambda: cluster.restart(broker))
+    evidence = await cluster.run(cluster.plan(TO_FOUR, ((1, 3), (1, 4))), ONE_AT_A_TIME)
+    assert (started, evidence.is_whole, cluster.throttles) == ([1], True, {})
+    assert any(report.startswith(f"Paused: broker {broker} is down.") for report in cluster.reports)
+
+
+async def test_a_dead_broker_can_be_drained(cluster: MovingCluster) -> None:
+    moves = cluster.plan(TO_FOUR, ((2,), (4,)))
+    cluster.stop(2)
+    cluster.edit(FIRST, isr=(1,))
+    cluster.edit(SECOND, leader=-1)
+    evidence = await cluster.run(moves)
+    assert (cluster.started, cluster.throttles) == ([FIRST], {})
+    assert evidence.notes[0] == "Skipped orders-1: the partition has no leader to copy from."
+
+
+async def test_the_run_waits_to_remove_the_throttle_from_a_broker_that_is_down(
+    cluster: MovingCluster,
+) -> None:
+    on_first_start(cluster, lambda: cluster.stop(2))
+    left: list[set[str]] = []
+
+    def restart(report: str) -> None:
+        if "broker 2 is down and still throttled" in report and "orders" not in cluster.throttles:
+            left.append(set(cluster.throttles))
+            cluster.restart(2)
+
+    cluster.on_report = restart
+    await cluster.run(cluster.plan(TO_FOUR))
+    assert (left, cluster.throttles) == ([{"2"}], {})
+
+
+async def test_an_accepted_removal_is_not_enough_evidence(cluster: MovingCluster) -> None:
+    on_first_start(cluster, lambda: setattr(cluster, "takes_effect", False))
+    cluster.on_tick = lambda: setattr(cluster, "takes_effect", cluster.takes_effect or cluster.ticks > 15)
+    await cluster.run(cluster.plan(TO_FOUR))
+    assert cluster.throttles == {}
+
+
+@pytest.mark.parametrize(
+    "api",
+    [ApiKey.LIST_PARTITION_REASSIGNMENTS, ApiKey.METADATA, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.DESCRIBE_CONFIGS],
+)
+async def test_nothing_starts_while_the_state_cannot_be_read(cluster: MovingCluster, api: ApiKey) -> None:
+    failures: list[int] = []
+
+    def fail(requested: ApiKey) -> None:
+        if requested is api and cluster.started and len(failures) < 40:
+            failures.append(len(cluster.started))
+            raise NoResponseError("no response within 5s")
+
+    cluster.before_request = fail
+    evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert (set(failures), evidence.is_whole, cluster.throttles) == ({1}, True, {})
+    assert any(
+        "Paused: a request to the cluster failed (no response within 5s)" in r for r in cluster.reports
+    )
+
+
+@pytest.mark.parametrize("is_applied", [True, False], ids=["applied", "not-applied"])
+@pytest.mark.parametrize("api", [ApiKey.ALTER_PARTITION_REASSIGNMENTS, ApiKey.INCREMENTAL_ALTER_CONFIGS])
+async def test_lost_responses_are_survived(cluster: MovingCluster, api: ApiKey, is_applied: bool) -> None:
+    sent: list[ApiKey] = []
+
+    def lose(requested: ApiKey) -> None:
+        if requested is api:
+            sent.append(api)
+            if len(sent) in (1, 2, 6, 7, 10, 11):
+                raise ConnectionLostError("the connection was closed")
+
+    setattr(cluster, "after_change" if is_applied else "before_request", lose)
+    evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert (cluster.started, evidence.is_whole, cluster.throttles) == ([FIRST, SECOND], True, {})
+
+
+@pytest.mark.parametrize("code", [ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT])
+async def test_a_controller_change_is_survived(cluster: MovingCluster, code: int) -> None:
+    cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = code
+    attempts: list[ApiKey] = []
+
+    def elect_controller(api: ApiKey) -> None:
+        attempts.append(api)
+        if attempts.count(ApiKey.ALTER_PARTITION_REASSIGNMENTS) == 3:
+            cluster.codes.clear()
+
+    cluster.after_change = elect_controller
+    evidence = await cluster.run(cluster.plan(TO_FOUR))
+    assert (cluster.started, evidence.is_whole) == ([FIRST], True)
+
+
+def delete_topic(cluster: MovingCluster) -> None:
+    del cluster.topics["orders"], cluster.settings["orders"]
+    cluster.copying.clear()
+
+
+def recreate_topic(cluster: MovingCluster) -> None:
+    delete_topic(cluster)
+    cluster.put("orders", ((1, 2), (1, 2)), topic_id=SECOND_ID)
+
+
+@pytest.mark.parametrize(
+    ("interfere", "note"),
+    [
+        (delete_topic, "orders-0, orders-1: the topic was deleted"),
+        (recreate_topic, "orders-0, orders-1: the topic was deleted and recreated"),
+        (lambda cluster: cluster.reassign(FIRST, None), "orders-0: someone else cancelled the reassignment"),
+        (
+            lambda cluster: cluster.reassign(FIRST, (1, 3)),
+            "orders-0: someone else started another reassignment",
+        ),
+        (
+            lambda cluster: cluster.edit(SECOND, replicas=(1, 3), isr=(1, 3)),
+            "orders-1: someone else changed the replicas",
+        ),
+    ],
+    ids=["deleted", "recreated", "cancelled", "replaced", "changed"],
+)
+async def test_interference_is_skipped_and_reported(
+    cluster: MovingCluster, interfere: Callable[[MovingCluster], None], note: str
+) -> None:
+    moves = [*cluster.plan(TO_FOUR, TO_FOUR), *cluster.plan(TO_FOUR, topic="last")]
+    cluster.on_tick = lambda: interfere(cluster) if cluster.ticks == 2 else None
+    evidence = await cluster.run(moves, ONE_AT_A_TIME)
+    assert (evidence.notes[0], evidence.is_whole) == (f"Skipped {note}.", False)
+    assert cluster.started.count(FIRST) == 1
+    assert (SECOND in cluster.started) == ("orders-1" not in note)
+    assert (cluster.row(("last", 0)).replicas, cluster.throttles) == ((1, 4), {})
+
+
+async def test_a_new_preferred_leader_is_elected_and_other_leaders_stay(cluster: MovingCluster) -> None:
+    moves = cluster.plan(((1, 2), (4, 1)), ((1, 2), (2, 1)), ((1, 2, 3), (1, 2, 4)))
+    cluster.edit(THIRD, leader=2)
+    await cluster.run(moves)
+    assert [cluster.row(move.partition).leader for move in moves] == [4, 2, 2]
+
+
+async def test_a_failed_election_is_reported(cluster: MovingCluster) -> None:
+    cluster.codes[ApiKey.ELECT_LEADERS] = ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE
+    evidence = await cluster.run(cluster.plan(((1, 2), (4, 1))))
+    assert evidence.notes[0].endswith("could not be elected. To try again, run: ktui partition elect orders")
+
+
+async def test_a_refused_move_is_tried_twice_and_then_skipped(cluster: MovingCluster) -> None:
+    cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
+    changes: list[ApiKey] = []
+    cluster.after_change = changes.append
+    evidence = await cluster.run(cluster.plan(TO_FOUR))
+    assert changes.count(ApiKey.ALTER_PARTITION_REASSIGNMENTS) == 2
+    assert evidence.notes[0].startswith("Skipped orders-0: the controller refused the reassignment")
+    assert cluster.throttles == {}
+
+
+@pytest.mark.parametrize(
+    ("api", "code", "error"),
+    [
+        (ApiKey.ALTER_PARTITION_REASSIGNMENTS, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, AuthorizationError),
+        (ApiKey.INCREMENTAL_ALTER_CONFIGS, ErrorCode.POLICY_VIOLATION, RequestError),
+    ],
+)
+async def test_a_run_that_is_refused_at_once_leaves_nothing_behind(
+    cluster: MovingCluster, api: ApiKey, code: int, error: type[Exception]
+) -> None:
+    cluster.codes[api], cluster.wait_s = code, 10
+    with pytest.raises(error, match=r"^Nothing was reassigned: "):
+        await cluster.run(cluster.plan(TO_FOUR))
+    assert (cluster.throttles, list(cluster.state_folder.rglob("*.json"))) == ({}, [])
+
+
+async def test_a_run_that_is_refused_midway_can_be_resumed(cluster: MovingCluster) -> None:
+    refusal = {ApiKey.INCREMENTAL_ALTER_CONFIGS: ErrorCode.TOPIC_AUTHORIZATION_FAILED}
+    on_first_start(cluster, lambda: cluster.codes.update(refusal))
+    evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert evidence.sentences[0].startswith(
+        "Stopped after 1 of 2 partitions: Cannot change the throttle on orders"
+    )
+    assert "--resume" in evidence.notes[-1]
+    assert cluster.journal() is not None
+
+
+async def test_the_run_stops_when_the_address_leads_to_another_cluster(cluster: MovingCluster) -> None:
+    on_first_start(cluster, lambda: setattr(cluster, "cluster_id", "cluster-b"))
+    evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert (cluster.started, evidence.is_seen) == ([FIRST], False)
+    assert "belongs to cluster cluster-a, but this is cluster cluster-b" in evidence.unseen
+
+
+async def test_without_a_throttle_no_config_is_touched(cluster: MovingCluster) -> None:
+    await cluster.run(cluster.plan(TO_FOUR), BatchSettings(None))
+    assert (cluster.started, cluster.settings) == ([FIRST], {})
