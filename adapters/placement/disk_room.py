@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import math
 from collections.abc import Sequence
 from typing import Final
@@ -104,6 +105,20 @@ class DiskRoom:
         self._rooms[index] -= size
         self._taken[index] += 1
         return path if self._has_choice else None
+
+    def release(self, size: int, path: str | None) -> None:
+        """Give back the room that `take` reserved. `path` is the value that it returned."""
+        self._together += size
+        if self._volumes:
+            index = 0 if path is None else self._volume_of(path) or 0
+            self._rooms[index] += size
+            self._taken[index] -= 1
+
+    def copy(self) -> DiskRoom:
+        """Return a copy whose reservations are independent."""
+        other = copy.copy(self)
+        other._rooms, other._taken = list(self._rooms), list(self._taken)
+        return other
 
     def _volume_of(self, path: str) -> int | None:
         return next((index for index, volume in enumerate(self._volumes) if path in volume.open_paths), None)

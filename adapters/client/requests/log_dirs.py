@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Mapping, Sequence
+from dataclasses import field
 from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, get_codec, negotiate_version
@@ -43,6 +44,8 @@ class LogDirs:
     replica_bytes: Mapping[str, Mapping[int, int]]
     """The sizes by topic and partition index, excluding future replicas that are moving between directories."""
     answer_bytes: int = 0
+    future_bytes: Mapping[str, Mapping[int, int]] = field(default_factory=dict)
+    """The bytes that the future replicas have copied so far, by topic and partition index."""
 
 
 async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] | None = None) -> LogDirs:
@@ -69,8 +72,9 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
         code = wire.int16() if version >= _FIRST_WITH_ERROR else 0
         directories: list[LogDirUsage] = []
         sizes: ReplicaSizes = {}
+        future: ReplicaSizes = {}
         for _ in range(wire.array_length(item_bytes=4)):
-            directory = yield from _read_directory(wire, version, sizes, pace)
+            directory = yield from _read_directory(wire, version, sizes, future, pace)
             directories.append(directory)
         wire.tags()
         wire.end_response()
@@ -78,20 +82,23 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
     if not directories:
         # A broker always has a directory. Before version 3, an empty list means a missing permission.
         raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
-    return LogDirs(tuple(directories), sizes, len(data))
+    return LogDirs(tuple(directories), sizes, len(data), future)
 
 
 def _read_directory(
-    wire: WireReader, version: int, sizes: ReplicaSizes, pace: StepTimer
+    wire: WireReader, version: int, sizes: ReplicaSizes, future: ReplicaSizes, pace: StepTimer
 ) -> Steps[LogDirUsage]:
-    """Incrementally read one log directory, and add its replicas to `sizes`."""
+    """Incrementally read one log directory, and add its replicas to `sizes` or `future`."""
     code = wire.int16()
     path = wire.string()
     for _ in range(wire.array_length(item_bytes=3)):
         topic = wire.string()
-        replicas = _read_replica_sizes(wire)
+        rows = _read_replicas(wire)
+        replicas = {row[0]: row[1] for row in rows if not row[3]}
         if replicas:
             sizes.setdefault(topic, {}).update(replicas)
+        if len(replicas) < len(rows):
+            future.setdefault(topic, {}).update((row[0], row[1]) for row in rows if row[3])
         wire.tags()
         if pace.is_over():
             yield
@@ -112,8 +119,8 @@ def _read_directory(
     )
 
 
-def _read_replica_sizes(wire: WireReader) -> dict[int, int]:
-    """Read one topic's replica sizes by partition index, excluding future replicas."""
+def _read_replicas(wire: WireReader) -> list[tuple[int, ...]]:
+    """Read the replica entries of one topic."""
     form = _REPLICA_FLEXIBLE if wire.is_flexible else _REPLICA
     count = wire.array_length(item_bytes=form.size)
     start = wire.position
@@ -121,7 +128,7 @@ def _read_replica_sizes(wire: WireReader) -> dict[int, int]:
     if wire.is_flexible and any(row[4] for row in rows):
         wire.position = start
         rows = [_read_tagged_replica(wire) for _ in range(count)]
-    return {index: size for index, size, _, is_future, *_ in rows if not is_future}
+    return rows
 
 
 def _read_tagged_replica(wire: WireReader) -> tuple[int, ...]:

@@ -1,0 +1,203 @@
+"""Plans the moves that even out disk usage, or that bring every disk below a given usage."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Callable, Mapping
+from typing import Final
+
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.brokers import capacity_bytes, disk_rooms, is_closed, is_measured, other_bytes
+from ktui.adapters.placement.greedy import Tick, levelling, pour
+from ktui.adapters.placement.model import BalanceGoal, ClusterLayout, PartitionState, PlacementPlan
+from ktui.adapters.placement.notes import balance_notes, name_brokers
+from ktui.adapters.placement.obstacles import explain_obstacle
+from ktui.adapters.placement.placement import Placement
+from ktui.adapters.placement.result import build_plan
+from ktui.adapters.placement.search import (
+    AIM,
+    PRECISION,
+    TOLERANCE,
+    caps_at,
+    cheapest_within,
+    fullest_share,
+    levelled,
+    lower_fullest,
+)
+
+_MAX_ROUNDS: Final = 20
+_TICKS_PER_REPORT: Final = 256
+_MANY_MOVES: Final = 4
+_LARGE_GAIN: Final = 0.5
+
+
+def plan_balance(
+    layout: ClusterLayout, goal: BalanceGoal, progress: Callable[[float], None] = lambda done: None
+) -> PlacementPlan:
+    """Plan a balance. This blocks, so call it in a thread.
+
+    `progress` receives an estimate of the fraction that is done, and may raise to cancel. Raises ConfigError if
+    the goal is invalid or the layout lacks what it needs.
+    """
+    _check(layout, goal)
+    progress(0.0)
+    tick = _ticker(progress, len(layout.partitions))
+    placement = _start(layout, goal)
+    mean = _mean_share(placement)
+    # Each round judges the result of the previous one as a new run would, so that a second run moves nothing.
+    for _ in range(_MAX_ROUNDS):
+        improved, lowest = _improve(placement, goal.below, mean, tick)
+        if improved is None:
+            break
+        placement = improved
+    why = explain_obstacle(placement, goal, mean, lowest)
+    plan = build_plan(placement, balance_notes(layout, goal), why)
+    progress(1.0)
+    return plan
+
+
+def _check(layout: ClusterLayout, goal: BalanceGoal) -> None:
+    """Raise ConfigError if the goal cannot be planned on this layout."""
+    if not all(0 < share <= 1 for share in (goal.limit, 1 if goal.below is None else goal.below)):
+        raise ConfigError("Disk usage must be more than 0% and at most 100%.")
+    brokers = {broker.id: broker for broker in layout.brokers}
+    measured = [broker for broker in layout.brokers if is_measured(broker)]
+    if not measured:
+        reasons = " ".join(layout.notes) or "This requires Describe on Cluster."
+        raise ConfigError(f"Cannot balance disks: no broker reports the sizes of its replicas. {reasons}")
+    for target in sorted(goal.to_brokers):
+        if target not in brokers:
+            raise ConfigError(f"Broker {target} does not exist in this cluster.")
+        if not brokers[target].is_up:
+            raise ConfigError(f"Broker {target} cannot receive replicas, because it is not up.")
+        if not is_measured(brokers[target]):
+            raise ConfigError(f"Broker {target} cannot receive replicas, because its sizes cannot be read.")
+        if is_closed(brokers[target]):
+            raise ConfigError(
+                f"Broker {target} cannot receive replicas, because its log directories are cordoned or offline."
+            )
+    rackless = [broker.id for broker in measured if broker.rack is None]
+    if 0 < len(rackless) < len(measured):
+        raise ConfigError(
+            f"Cannot balance disks: rack spread cannot be checked, because broker.rack is not set on "
+            f"{name_brokers(rackless)}. Set it on all brokers or on none."
+        )
+    if goal.below is not None and all(capacity_bytes(broker) is None for broker in measured):
+        raise ConfigError(
+            "Cannot plan for a disk usage: the brokers do not report the size of their disks, which requires "
+            "Kafka 3.3 or later. Balance without a target usage instead."
+        )
+
+
+def _start(layout: ClusterLayout, goal: BalanceGoal) -> Placement:
+    """Return the current placement, with the destinations and the movable partitions that the goal allows."""
+    measured = [broker for broker in layout.brokers if is_measured(broker)]
+    targets = (broker for broker in measured if not goal.to_brokers or broker.id in goal.to_brokers)
+    placement = Placement(layout, disk_rooms(targets, goal.limit))
+    placement.allow_moving(
+        index
+        for index, entry in enumerate(layout.partitions)
+        if entry.state is PartitionState.HEALTHY and entry.partition[0] not in goal.excluded_topics
+    )
+    if goal.below is not None:
+        for broker in measured:
+            placement.add_load(broker.id, other_bytes(broker) or 0)
+    return placement
+
+
+def _mean_share(placement: Placement) -> float:
+    """Return the share that all brokers would have in a perfect balance. Cordoned brokers are not filled up."""
+    brokers = set(placement.load)
+    closed = brokers & {broker.id for broker in placement.layout.brokers if is_closed(broker)}
+
+    def mean() -> float:
+        return sum(map(placement.load.__getitem__, brokers)) / sum(
+            map(placement.capacity.__getitem__, brokers)
+        )
+
+    for broker in sorted(closed, key=placement.share.__getitem__):
+        if len(brokers) > 1 and placement.share[broker] < mean():
+            brokers.remove(broker)
+    return mean()
+
+
+def _improve(
+    placement: Placement, below: float | None, mean: float, tick: Tick
+) -> tuple[Placement | None, float]:
+    """Return a better placement, or None if none is worth its moves, and the lowest share found for the fullest."""
+    fullest = fullest_share(placement)
+    if below is not None and fullest <= below:
+        return None, fullest
+    best = levelled(placement, tick)
+    levels = dict(best.load)
+    enough = below if below is not None and below >= mean else (1 + PRECISION) * mean
+    lowest = lower_fullest(best, enough, tick)
+    if below is not None and lowest <= below:
+        return cheapest_within(placement, best, caps_at(placement, below), tick), lowest
+    if lowest <= (1 + PRECISION) * mean:
+        lowest = mean
+    if fullest > (1 + TOLERANCE) * lowest:
+        return cheapest_within(placement, best, caps_at(placement, (1 + AIM) * lowest), tick), lowest
+    rest = _even_rest(placement, levels, tick) if below is None else _relieve_rest(placement, below, tick)
+    return rest, lowest
+
+
+def _even_rest(start: Placement, levels: Mapping[int, int], tick: Tick) -> Placement | None:
+    """Bring the brokers after the fullest close to their reachable levels. Returns None if they are close enough."""
+    if all(abs(start.load[broker] - level) <= TOLERANCE * level for broker, level in levels.items()):
+        return None
+    placement = start.copy()
+
+    def allowance(source: int, target: int) -> float:
+        surplus, deficit = placement.load[source] - levels[source], levels[target] - placement.load[target]
+        if surplus <= AIM * levels[source] and deficit <= AIM * levels[target]:
+            return 0
+        return min(surplus, deficit, levelling(placement, source, target))
+
+    count = pour(placement, allowance, tick)
+    return placement if count >= _MANY_MOVES or (count and _is_clear_gain(start, placement)) else None
+
+
+def _is_clear_gain(before: Placement, after: Placement) -> bool:
+    """Return whether a few moves are worthwhile although they do nothing for the fullest broker.
+
+    They are if they leave their brokers level, or shift half as much as the fullest broker holds. Otherwise they
+    only trade one uneven placement of a few large replicas for another.
+    """
+    changed = {broker: share for broker, share in after.share.items() if share != before.share[broker]}
+    gain = max(abs(share - before.share[broker]) for broker, share in changed.items())
+    is_level = max(changed.values()) <= (1 + PRECISION) * min(changed.values())
+    return is_level or gain >= _LARGE_GAIN * fullest_share(before)
+
+
+def _relieve_rest(start: Placement, below: float, tick: Tick) -> Placement | None:
+    """Bring as many brokers as possible below a usage that not all can reach. Returns None if nothing can move."""
+    placement = start.copy()
+    caps = caps_at(placement, below)
+
+    def within_excess(source: int, target: int) -> float:
+        return min(placement.load[source] - caps[source], caps[target] - placement.load[target])
+
+    def covering_excess(source: int, target: int) -> float:
+        excess, held = placement.load[source] - caps[source], placement.movable[source]
+        position = bisect_left(held, (excess, 0))
+        if excess <= 0 or position == len(held):
+            return 0
+        return min(held[position][0], caps[target] - placement.load[target])
+
+    return (
+        placement if pour(placement, within_excess, tick) + pour(placement, covering_excess, tick) else None
+    )
+
+
+def _ticker(progress: Callable[[float], None], partitions: int) -> Tick:
+    """Return a tick that reports progress. The total work is unknown, so the fraction only approaches 1."""
+    ticks, usual = 0, _TICKS_PER_REPORT + partitions // 10
+
+    def tick() -> None:
+        nonlocal ticks
+        ticks += 1
+        if not ticks % _TICKS_PER_REPORT:
+            progress(ticks / (ticks + usual))
+
+    return tick

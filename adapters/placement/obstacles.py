@@ -1,0 +1,96 @@
+"""Explains why a balance cannot reach its goal."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+from typing import Final
+
+from ktui.adapters.placement.brokers import is_closed
+from ktui.adapters.placement.model import BalanceGoal
+from ktui.adapters.placement.notes import name_brokers, percent
+from ktui.adapters.placement.placement import Placement
+from ktui.adapters.placement.search import TOLERANCE
+
+_UNDERFILLED: Final = 0.5
+"""The fraction of the mean under which a broker counts as left out of the balance."""
+_SAMPLED_REPLICAS: Final = 200
+_TOO_COARSE: Final = "the replicas are too large to divide more evenly."
+
+
+def explain_obstacle(placement: Placement, goal: BalanceGoal, mean: float, lowest: float) -> str | None:
+    """Return why the goal is out of reach, or None if it is not.
+
+    `lowest` is the lowest share that was found for the fullest broker.
+    """
+    share = placement.share
+    fullest = max(share, key=share.__getitem__)
+    if goal.below is not None:
+        if share[fullest] <= goal.below:
+            return None
+        outcome = f"Broker {fullest} stays {percent(share[fullest])} full"
+        if mean > goal.below:
+            return f"{outcome}: the disks are {percent(mean)} full on average. Add disks or delete data."
+        return f"{outcome}: {_why_full(placement, goal, fullest, goal.below)}"
+    if lowest > (1 + TOLERANCE) * mean:
+        outcome = f"Broker {fullest} stays {share[fullest] / mean - 1:.0%} above the mean"
+        return f"{outcome}: {_why_full(placement, goal, fullest, mean)}"
+    emptiest = min(placement.rooms, key=share.__getitem__, default=fullest)
+    if share[emptiest] < _UNDERFILLED * mean:
+        outcome = f"Broker {emptiest} stays {1 - share[emptiest] / mean:.0%} below the mean"
+        return f"{outcome}: {_why_blocked(placement, goal, fullest, [emptiest])}"
+    return None
+
+
+def _why_full(placement: Placement, goal: BalanceGoal, broker: int, wanted: float) -> str:
+    """Return the reason why a broker stays above the wanted share."""
+    allowed, held = wanted * placement.capacity[broker], placement.movable[broker]
+    if held and held[-1][0] > allowed:
+        topic, index = placement.layout.partitions[held[-1][1]].partition
+        return f"{topic}-{index} alone is larger than the broker's share, and a partition cannot be split."
+    if placement.load[broker] - sum(size for size, _ in held) > allowed:
+        other = "" if goal.below is None else " other files,"
+        return (
+            f"too much of its data cannot move, such as{other} protected or hidden topics, and partitions that are "
+            "unhealthy or already moving."
+        )
+    emptier = [other for other, share in placement.share.items() if share < wanted]
+    return _why_blocked(placement, goal, broker, emptier)
+
+
+def _why_blocked(placement: Placement, goal: BalanceGoal, source: int, targets: Iterable[int]) -> str:
+    """Return the rule that keeps the source's replicas from the targets, judging by a sample of them."""
+    held = placement.movable[source]
+    sample = held[:: len(held) // _SAMPLED_REPLICAS + 1]
+    closed = {broker.id for broker in placement.layout.brokers if is_closed(broker)}
+    blocked: dict[str, Counter[int]] = {rule: Counter() for rule in ("limit", "excluded", "rack", "present")}
+    for target in set(targets) - closed:
+        gap = placement.share[source] * placement.capacity[target] - placement.load[target]
+        for size, partition in sample:
+            if size < gap and (rule := _blocking_rule(placement, partition, source, target)):
+                blocked[rule][target] += 1
+    if blocked["limit"]:
+        return (
+            f"more replicas would take {name_brokers(sorted(blocked['limit']))} above the limit of "
+            f"{percent(goal.limit)}. Raise the limit. If this plan frees space there, another run afterwards can "
+            "get further."
+        )
+    if blocked["excluded"]:
+        return f"only {name_brokers(sorted(goal.to_brokers))} may receive replicas."
+    if blocked["rack"]:
+        return "moving more replicas would reduce their rack spread."
+    if blocked["present"]:
+        return "the emptier brokers already have replicas of the partitions that would fit."
+    return _TOO_COARSE if held else "none of the remaining replicas can move."
+
+
+def _blocking_rule(placement: Placement, partition: int, source: int, target: int) -> str | None:
+    replicas = placement.replicas[partition]
+    if target in replicas:
+        return "present"
+    moved = tuple(target if broker == source else broker for broker in replicas)
+    if not placement.racks.is_no_worse(moved, than=replicas):
+        return "rack"
+    if target not in placement.rooms:
+        return "excluded"
+    return "limit" if placement.sizes[partition] > placement.largest[target] else None
