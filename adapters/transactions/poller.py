@@ -31,6 +31,7 @@ from ktui.adapters.transactions.stable_offsets import (
     read_offsets,
     scan_offsets,
 )
+from ktui.adapters.transactions.unread_partitions import UnreadPartitions
 from ktui.adapters.transactions.verdict import MOST_SERIOUS_FIRST, TransactionStatus, unknown_verdict
 
 PERIOD_S: Final = 60.0
@@ -135,16 +136,14 @@ class TransactionPoller:
         if offsets.unread and not only_suspects:
             found += await listed_by_coordinators(self._client, brokers, offsets.unread)
         found += self._carry_over(offsets.unread, {transaction.topic_partition for transaction in found})
-        keeps_failing = any(
-            offsets.has_failed(key) and self._offsets.has_failed(key) for key in offsets.unread
-        )
+        keeps_failing = offsets.has_failed_again(self._offsets)
         self._held, self._offsets = held, offsets
         return TransactionsSnapshot(
             tuple(sorted((_with_age(transaction, held) for transaction in found), key=_seriousness)),
             now,
             not only_suspects,
             _faults(offsets.unread, now),
-            frozenset(topic for topic, _ in offsets.unread),
+            frozenset(offsets.unread.topics),
             keeps_failing,
         )
 
@@ -154,7 +153,7 @@ class TransactionPoller:
         for key in offsets.rejected:
             del offsets.unread[key]
         offsets.held |= retried.held
-        offsets.unread |= retried.unread
+        offsets.unread.update(retried.unread)
 
     def _track(
         self, snapshot: ClusterSnapshot, offsets: OffsetScan, now: float
@@ -237,13 +236,10 @@ def _seriousness(transaction: PartitionTransaction) -> tuple[int, int, str, int]
     return rank, -(transaction.held_back or 0), transaction.topic, transaction.partition
 
 
-def _faults(unread: Mapping[TopicPartition, str], now: float) -> tuple[ReadFailure, ...]:
+def _faults(unread: UnreadPartitions, now: float) -> tuple[ReadFailure, ...]:
     """Return one read failure for each distinct reason, naming its first partition and counting the others."""
-    by_reason: dict[str, list[TopicPartition]] = {}
-    for key, reason in unread.items():
-        by_reason.setdefault(reason, []).append(key)
     faults = []
-    for reason, keys in list(by_reason.items())[:_MAX_FAULTS]:
-        (topic, index), more = keys[0], f" and {len(keys) - 1:,} more" if len(keys) > 1 else ""
+    for reason, ((topic, index), count) in list(unread.summarize().items())[:_MAX_FAULTS]:
+        more = f" and {count - 1:,} more" if count > 1 else ""
         faults.append(ReadFailure(TRANSACTIONS, f"{topic}-{index}{more}", reason, now))
     return tuple(faults)

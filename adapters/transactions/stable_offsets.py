@@ -24,6 +24,7 @@ from ktui.adapters.cluster.partitions import Column, column, partitions_by_leade
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
+from ktui.adapters.transactions.unread_partitions import UnreadPartitions
 
 _NO_LEADER_REASON: Final = "the partition has no leader"
 _UNSUPPORTED_REASON: Final = "the server does not report last stable offsets"
@@ -49,19 +50,15 @@ class OffsetScan:
     """The partitions that are held back, and those that could not be read. All others have no open transaction."""
 
     held: dict[TopicPartition, HeldRange] = field(default_factory=dict)
-    unread: dict[TopicPartition, str] = field(default_factory=dict)
+    unread: UnreadPartitions = field(default_factory=UnreadPartitions)
     """The reason for each partition that could not be read."""
     rejected: list[TopicPartition] = field(default_factory=list)
     """The unread partitions for which the broker returned an error, usually because the leader has moved."""
 
-    def has_failed(self, partition: TopicPartition) -> bool:
-        """Return whether the partition is unread although it has a leader that supports and allows the request."""
-        return self.unread.get(partition) not in (
-            None,
-            _NO_LEADER_REASON,
-            _UNSUPPORTED_REASON,
-            _DENIED_REASON,
-        )
+    def has_failed_again(self, previous: OffsetScan) -> bool:
+        """Return whether both scans failed on a partition whose leader supports and allows the request."""
+        expected = (_NO_LEADER_REASON, _UNSUPPORTED_REASON, _DENIED_REASON)
+        return self.unread.overlaps(previous.unread, ignoring=expected)
 
 
 async def scan_offsets(pool: LinkPool, topics: Iterable[Topic], *, timeout_s: float) -> OffsetScan:
@@ -81,9 +78,7 @@ async def scan_offsets(pool: LinkPool, topics: Iterable[Topic], *, timeout_s: fl
             reason = (
                 _UNSUPPORTED_REASON if isinstance(error, NotSupportedError) else f"broker {leader}: {error}"
             )
-            for chunk in step_chunks((name, index) for name, indexes in led for index in indexes):
-                scan.unread.update(dict.fromkeys(chunk, reason))
-                await asyncio.sleep(0)
+            await run_steps(_mark_unread(scan, led, reason))
         else:
             await run_steps(_compare(scan, led, ends, stable))
 
@@ -116,12 +111,20 @@ def _group_by_leader(scan: OffsetScan, topics: Iterable[Topic]) -> Steps[dict[in
             leaders.setdefault(leader, []).append((topic.name, indexes))
             online += len(indexes)
         if online < topic.partition_count:
-            offline = (index for index, leader in enumerate(column(topic.table, Column.LEADER)) if leader < 0)
-            scan.unread.update(((topic.name, index), _NO_LEADER_REASON) for index in offline)
+            offline = [index for index, leader in enumerate(column(topic.table, Column.LEADER)) if leader < 0]
+            scan.unread.add(topic.name, offline, _NO_LEADER_REASON)
         if pace.is_over():
             yield
             pace.restart()
     return leaders
+
+
+def _mark_unread(scan: OffsetScan, led: Sequence[wire.OffsetsEntry], reason: str) -> Steps[None]:
+    """Record all partitions of one leader as unread."""
+    for chunk in step_chunks(led):
+        for name, indexes in chunk:
+            scan.unread.add(name, indexes, reason)
+        yield
 
 
 async def _list_offsets(link: Link, led: Sequence[wire.OffsetsEntry], *, read_committed: bool) -> EndOffsets:
