@@ -68,7 +68,7 @@ class Figures:
         self.document: dict[str, Any] = {
             "made": time.strftime("%Y-%m-%d", time.gmtime()),
             "machine": machine(),
-            "tools": {**tools, **before.get("tools", {})},
+            "tools": _merge_versions(before.get("tools", {}), tools),
             "places": before.get("places", {}),
         }
 
@@ -94,6 +94,12 @@ class Figures:
         self._rows.setdefault(row, {})[tool] = kept
         self._path.parent.mkdir(parents=True, exist_ok=True)
         self._path.write_text(json.dumps(self.document, indent=1) + "\n", encoding="utf-8")
+
+
+def _merge_versions(earlier: Mapping[str, str], current: Mapping[str, str]) -> dict[str, str]:
+    """Return each tool's version if either run measured it, and otherwise the reason why it is missing."""
+    measured = {name: text for name, text in earlier.items() if not text.startswith("not measured")}
+    return {**current, **measured}
 
 
 def machine() -> dict[str, Any]:
