@@ -97,6 +97,7 @@ NEED_THE_BROKER: Final = (
 """Operations that must be sent to a leader or coordinator, and cannot use the bootstrap connection."""
 READS: Final = (
     "status", "status --json --groups", "topic list", "topic describe orders", "topic producers orders",
+    "topic keys orders",
     "config get --broker 1", "config get --topic orders", "group list", "group describe billing",
     "group why billing", "group history billing", "partition reassignments", "broker may-stop 1",
     "tail orders --from earliest", "tail orders others --from earliest", f"dlq causes {DLQ}", "acl list",

@@ -144,6 +144,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "the causes of consumer lag": seen_in("The group is not lagging", "group", "why", GROUP),
     "group history, from `__consumer_offsets`": seen_in("history starts", "group", "history", GROUP),
     "a topic's producers": seen_in("", "topic", "producers", TOPIC),
+    "a topic's hot keys and record sizes": seen_in("null keys (100.0%)", "topic", "keys", TOPIC),
     "whether an open transaction is hanging": verdict_is_known,
     "ACLs": seen_in(PRINCIPAL, "acl", "list"),
     "SCRAM users": seen_in("guest", "user", "list"),
@@ -157,6 +158,7 @@ WITHOUT_WORDS: Final = {
     "a group's members and lag",
     "the causes of consumer lag",
     "a topic's producers",
+    "a topic's hot keys and record sizes",
     "whether an open transaction is hanging",
 }
 """What is only missing: brokers do not tell that it is there."""

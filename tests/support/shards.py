@@ -31,6 +31,7 @@ SHARDS: Final = {
     ),
     "records": integration(
         "connectors dead_letters* hostile_records other_serializers produce* schema_registry search send_again tail*"
+        " topic_keys"
     ),
     "groups": integration("group* kinds_of_group_problems lag newer_groups open_transactions"),
     "metadata": integration(

@@ -50,6 +50,10 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui topic describe orders payments --json -p prod",
     ),
     "topic producers": ("ktui topic producers orders -p prod",),
+    "topic keys": (
+        "ktui topic keys orders -p prod",
+        "ktui topic keys orders --top 50 --sample 200000 --json -p prod",
+    ),
     "topic create": (
         "ktui topic create orders --partitions 12 --replication-factor 3 -p dev",
         "ktui topic create customers --config cleanup.policy=compact -p dev",

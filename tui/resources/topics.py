@@ -56,6 +56,11 @@ def topic_location(name: str) -> Location:
     return Location(ScreenName.TOPIC, name)
 
 
+def _keys_location(view: SelectionSource) -> Location:
+    """Return the location of the selected topic's keys tab."""
+    return Location(ScreenName.TOPIC, view.current_topic(), "keys")
+
+
 def _chart_location(view: SelectionSource) -> Location:
     """Return the location of the chart for the marked rows, or else the selected broker or topic, or else the
     cluster.
@@ -112,6 +117,8 @@ def _read_access() -> tuple[DataAccess, ...]:
              without="the column shows `denied`"),
         DataAccess("a topic's producers", (READ_TOPIC,), "producers", ("topic producers",),
              without="the tab names the missing permission. Transactional IDs need Describe on TransactionalId"),
+        DataAccess("a topic's hot keys and record sizes", (READ_TOPIC,), "keys", ("topic keys",),
+             without="the tab names the missing permission. `max.message.bytes` needs DescribeConfigs on Topic"),
     )  # fmt: skip
 
 
@@ -144,6 +151,11 @@ RESOURCE_TYPE: Final = ResourceType(
                 words=("describe",), is_local=True, where=_SELECT,
                 keywords="config, configuration, settings, properties, overrides, topic config, broker config, "
                 "retention, describe configs"),
+        Command("hot-keys", "", "hot keys", "sample the topic's most frequent keys and record sizes",
+                HelpGroup.MOVING, words=("hot-keys",), leads=_keys_location, needs_topic=True, in_replay=False,
+                where=_SELECT,
+                keywords="top keys, key distribution, skew, skewed partitions, uneven partitions, cardinality, "
+                "distinct keys, null keys, count tombstones, record size, message size, batch size"),
         Command("internal", "i", "internal", "show or hide internal topics", HelpGroup.SHOWING,
                 words=("internal",), is_local=True, where=CommandLocation("topics"),
                 keywords="system topics, hidden topics, __consumer_offsets"),

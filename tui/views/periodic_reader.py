@@ -38,11 +38,12 @@ class PeriodicReader(Generic[T]):
         *,
         period_s: float,
         rests: float = 0.0,
+        retries: bool = True,
     ) -> None:
         """Create a reader that runs `ask` on the feed's thread and calls `changed` after each attempt.
 
         `rests` throttles requests that are expensive for brokers: the period is at least `rests` times the
-        duration of the last request.
+        duration of the last request. Without `retries`, a failed request also waits for the whole period.
         """
         self._state = state
         self._owner = owner
@@ -50,6 +51,7 @@ class PeriodicReader(Generic[T]):
         self._fetch = ask
         self._period_s = period_s
         self._duration_factor = rests
+        self._retries = retries
         self._last_duration_s = 0.0
         self._requested_at: float | None = None
         self._refreshes = state.refreshes
@@ -66,7 +68,8 @@ class PeriodicReader(Generic[T]):
         """
         state, now = self._state, self._state.monotonic()
         period_s = max(self._period_s, self._duration_factor * self._last_duration_s)
-        period_s = period_s if self.error is None else min(period_s, MAX_RETRY_INTERVAL_S)
+        if self.error is not None and self._retries:
+            period_s = min(period_s, MAX_RETRY_INTERVAL_S)
         period_s *= max(1.0, state.pace)
         is_refresh_requested = self._refreshes != state.refreshes
         is_fresh = (

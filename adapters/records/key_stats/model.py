@@ -10,8 +10,6 @@ from typing import Final, NamedTuple
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
-DEFAULT_SAMPLE_RECORDS: Final = 50_000
-MAX_SAMPLE_RECORDS: Final = 1_000_000
 MAX_TOP_KEYS: Final = 1_000
 
 
@@ -19,7 +17,7 @@ MAX_TOP_KEYS: Final = 1_000
 class SampleLimits:
     """The limits of a sample. Reading stops at whichever is reached first."""
 
-    records: int = DEFAULT_SAMPLE_RECORDS
+    records: int = 50_000
     bytes: int = 64 << 20
     """The bytes to fetch. Each leader can exceed this by one response, because it returns a batch whole."""
     seconds: float = 20.0
@@ -28,7 +26,7 @@ class SampleLimits:
 class SampleLimit(StrEnum):
     """A limit that cut a sample short of the planned number of records."""
 
-    BYTES = "bytes"
+    BYTES = "size"
     TIME = "time"
 
 

@@ -37,8 +37,8 @@ Progress = Callable[[int, int], None]
 """A function that receives the number of offsets scanned so far, and the number planned."""
 
 DEFAULT_LIMITS: Final = SampleLimits()
-_REQUEST_TIME_FRACTION: Final = 0.25
-"""The fraction of the time limit after which a request fails, so that a hung broker leaves time for the others."""
+TIMEOUTS_PER_SAMPLE: Final = 4
+"""The time limit as a multiple of a request's timeout, so that a hung broker leaves time for the others."""
 _MIN_FETCH_BYTES: Final = 1 << 15
 _MAX_FETCH_BYTES: Final = 1 << 20
 _RECORDS_PER_STEP: Final = 2_000
@@ -60,7 +60,7 @@ async def sample_keys(
     The sample covers the first of `windows_s` that has enough records, or else all retained records. Partitions
     that fail are listed in the result. Raises AdapterError if failures leave nothing to report.
     """
-    client = KafkaClient(pool, timeout_s=limits.seconds * _REQUEST_TIME_FRACTION)
+    client = KafkaClient(pool, timeout_s=limits.seconds / TIMEOUTS_PER_SAMPLE)
     reader = _MeteredReader(client, topic, limits.bytes)
     deadline = asyncio.get_running_loop().time() + limits.seconds
     try:
@@ -211,10 +211,10 @@ class _Sample:
         """Return statistics that say only how much was read, and which partitions were not."""
         planned = {stretch.partition for stretch in self._stretches}
         held_back = [index for index, span in window.written.items() if span and not window.readable[index]]
-        limit = "time" if self._stopped_by is SampleLimit.TIME else "size"
         unread = (
             dict.fromkeys(
-                planned - self.tally.partitions.keys(), f"the sample reached its {limit} limit first"
+                planned - self.tally.partitions.keys(),
+                f"the sample reached its {self._stopped_by} limit first",
             )
             | dict.fromkeys(held_back, "an open transaction holds back the records")
             | {index: str(error) for index, error in {**window.errors, **self.errors}.items()}

@@ -15,6 +15,8 @@ from ktui.adapters.records.key_stats.model import MAX_TOP_KEYS, KeyShare, KeySta
 from ktui.adapters.records.record import Record
 
 _SIGNIFICANT_DIGITS: Final = 3
+_SHARE_DECIMALS: Final = 12
+"""The precision of a share, which removes floating-point noise such as 1.0000000000000002."""
 
 
 @dataclass(slots=True)
@@ -116,7 +118,7 @@ def _top_keys(counts: Iterable[KeyCount], record_shares: Mapping[int, float]) ->
     return tuple(
         KeyShare(
             group[0].record,
-            min(1.0, sum(map(share_of, group))),
+            round(sum(map(share_of, group)), _SHARE_DECIMALS),
             sum(each.count for each in group),
             tuple(each.record.partition for each in sorted(group, key=share_of, reverse=True)),
         )

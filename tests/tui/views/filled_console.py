@@ -26,6 +26,7 @@ from ktui.adapters.groups.history.model import Generation
 from ktui.adapters.polling import last_writes, topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
+from ktui.adapters.records.key_stats import sampler
 from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
 from ktui.tui.views.acls import view as acls_view
@@ -54,6 +55,7 @@ from tests.tui.views.test_access_views import RULES
 from tests.tui.views.test_group_history import history
 from tests.tui.views.test_may_stop_view import Brokers, quorum_of
 from tests.tui.views.test_upgrade_view import Check
+from tests.tui.views.topic.test_keys import STATS
 from tests.tui.views.topic.test_producers import WRITER
 
 SUBJECTS: Final[Mapping[str, str | int]] = {
@@ -132,6 +134,7 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
             "fetch_topic_producers",
             TopicProducers((WRITER, replace(WRITER, id=12, transaction=None))),
         ),
+        (sampler, "sample_keys", STATS),
         (last_writes, "fetch_last_writes", {"invoices": round(NOW * 1_000) - 30_000, "audit.log": None}),
     ):
         monkeypatch.setattr(module, name, _returning(result))

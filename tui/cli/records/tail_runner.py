@@ -209,13 +209,9 @@ def _create_decoder(target: ConnectionConfig, topic: str) -> Decoder | None:
     has_schemas = bool(target.schema_registry or target.schema_files)
     if not (target.mask_rules or has_schemas or _may_be_internal(topic)):
         return None
-    from ktui.adapters.dead_letters.masks import DeadLetterMasks
-    from ktui.adapters.records.decoding.decoder import Decoder
-    from ktui.adapters.records.decoding.schemas import create_schema_registry
+    from ktui.tui.cli.records.decoding import create_decoder
 
-    url = target.schema_registry
-    registry = create_schema_registry(url, target.via, target.trust(url), target.schema_files)
-    return Decoder(registry, DeadLetterMasks(target.mask_rules))
+    return create_decoder(target)
 
 
 def _may_be_internal(topics: str) -> bool:

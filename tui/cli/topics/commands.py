@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Mapping
+from dataclasses import replace
 from typing import Any
 
 import click
@@ -101,6 +102,50 @@ def list_producers(target: ConnectionConfig, name: str, *, as_json: bool, as_csv
 
     require_address(target)
     run_command(lambda: list_producers(target, name, as_json=as_json, as_csv=as_csv))
+
+
+@topic.command("keys")
+@click.argument("name", metavar="TOPIC")
+@click.option(
+    "--top",
+    type=click.IntRange(1, 1_000),
+    default=10,
+    show_default=True,
+    metavar="N",
+    help="Show the N most frequent keys.",
+)
+@click.option(
+    "--sample",
+    "records",
+    type=click.IntRange(1, 1_000_000),
+    default=50_000,
+    show_default=True,
+    metavar="N",
+    help="Read at most N records.",
+)
+@click.option(
+    "--schema-registry",
+    metavar="URL",
+    envvar="KTUI_SCHEMA_REGISTRY",
+    help="Decode keys with this Schema Registry (Confluent-compatible).  [default: from the profile]",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
+@connection_options
+def show_keys(target: ConnectionConfig, name: str, *, schema_registry: str | None, **given: Any) -> None:
+    """Show a topic's hot keys, skew, record sizes and tombstones.
+
+    Reads a sample of the last hour's committed records, or of a longer period if there are too few. The sample
+    ends early after 64 MiB, or after four times --timeout.
+    """
+    from ktui.tui.cli.topics.keys import show_keys
+
+    require_address(target)
+    if schema_registry:
+        from ktui.adapters.records.decoding.schemas import validate_registry_url
+
+        target = replace(target, schema_registry=validate_registry_url(schema_registry))
+    run_command(lambda: show_keys(target, name, **given))
 
 
 class _ConditionalCommand(ChangeCommand):

@@ -8,7 +8,7 @@ from typing import Final
 
 from textual.widget import Widget
 
-from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -50,15 +50,21 @@ def open_trace_form(view: Widget, state: ConsoleState, decoder: Decoder, record:
     view.app.push_screen(TraceForm(state, record, tuple(filters)), start_search)
 
 
+def key_filter(record: Record, decoder: Decoder) -> str | None:
+    """Return the filter expression that matches the record's key, or None if it has no key or the key is masked."""
+    if record.key is None or decoder.is_masked(record.topic, RecordPart.KEY, record.headers):
+        return None
+    decoded = decoder.read_part(record, RecordPart.KEY)
+    text = record.key.decode("utf-8", "surrogateescape")
+    if decoded.is_by_schema and decoded.form is not TextForm.KAFKA:
+        text = key_text(decoded)  # The raw key starts with a schema ID, which differs between topics.
+    return f"key={_quote_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
+
+
 def trace_filters(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]:
     """Yield a label and a filter expression for the record's key, unless it is masked, and for each trace ID."""
-    if record.key is not None and not decoder.is_masked(record.topic, RecordPart.KEY, record.headers):
-        decoded = decoder.read_part(record, RecordPart.KEY)
-        text = record.key.decode("utf-8", "surrogateescape")
-        if decoded.is_by_schema:  # The raw key starts with a schema ID, which differs between topics.
-            text = key_text(decoded)
-        expression = f"key={_quote_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
-        yield f"the key {safe(decoded.text[:200])}", expression
+    if (expression := key_filter(record, decoder)) is not None:
+        yield f"the key {safe(decoder.read_part(record, RecordPart.KEY).text[:200])}", expression
     for trace in extract_traces(record.headers):
         if trace.id.strip("0 "):
             yield f"{safe(trace.header)} {trace.id[:200]}", f"trace:id={_quote_operand(trace.id)}"

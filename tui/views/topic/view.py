@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from textual import on
+from textual.widget import Widget
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
@@ -26,21 +27,23 @@ from ktui.tui.views.topic.details import DetailsReader
 from ktui.tui.views.topic.summary import summary_lines, title
 from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
 from ktui.tui.views.topic.tabs.partitions import PartitionsTab
+from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class TopicView(TabbedView):
-    """The page of one topic, with a summary above tabs for its partitions, configs, clients, ACLs and history."""
+    """The page of one topic, with a summary above tabs for its partitions, configs, clients, ACLs, history and keys."""
 
     ABOUT = HelpPage(
-        "The partitions, configs, clients, ACLs and history of one topic.",
+        "The partitions, configs, clients, ACLs, history and keys of one topic.",
         (
             ("partitions", "leader, replicas and offsets of each partition"),
             ("configuration", "overrides first, then broker defaults"),
             ("groups", "consumer groups and their lag on this topic"),
             ("producers", "idempotent producers and their open transactions"),
             ("access", "each principal's permissions and the ACLs behind them"),
+            ("keys", "hot keys, skew and record sizes, from a sample"),
             ("END START", "end offset and log start offset"),
             ("ELIGIBLE", "replicas that can become leader without data loss"),
             LEADER,
@@ -60,6 +63,11 @@ class TopicView(TabbedView):
         self._tabs = {tab_class.NAME: tab_class(context) for tab_class in TABS}
         self._opened: Location | None = None
         super().__init__(state, {name: tab.table for name, tab in self._tabs.items()})
+        self._heading = LinesPanel(classes="tab-heading")
+
+    def content(self) -> Sequence[Widget]:
+        self._heading.display = False
+        return (self._facts, self._tab_line, self._heading, *self.tables.values())
 
     @property
     def _active_tab(self) -> TopicTab:
@@ -98,6 +106,10 @@ class TopicView(TabbedView):
         self.show_facts(lines and (*lines, *self._dead_letters.lines(self.subject)))
         self._active_tab.draw(topic)
         self.show_tabs(self._active_tab.note())
+        heading = tuple(self._active_tab.heading())
+        if heading != self._heading.lines:
+            self._heading.display = bool(heading)
+            self._heading.show(heading)
         super().update_view()
 
     def tick(self) -> None:

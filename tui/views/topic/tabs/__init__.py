@@ -12,6 +12,7 @@ from ktui.tui.views.topic.tabs.access import AccessTab
 from ktui.tui.views.topic.tabs.configuration import ConfigurationTab
 from ktui.tui.views.topic.tabs.groups import GroupsTab
 from ktui.tui.views.topic.tabs.history import HistoryTab
+from ktui.tui.views.topic.tabs.keys import KeysTab
 from ktui.tui.views.topic.tabs.partitions import PartitionsTab
 from ktui.tui.views.topic.tabs.producers import ProducersTab
 from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
@@ -23,6 +24,7 @@ TABS: Final[tuple[type[TopicTab], ...]] = (
     ProducersTab,
     AccessTab,
     HistoryTab,
+    KeysTab,
 )
 
 __all__ = ["TABS", "TabContext", "TopicTab"]

@@ -21,7 +21,7 @@ from ktui.tui.views.view import View
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
-_TABS_WIDTH: Final = 66
+_TABS_WIDTH: Final = 72
 STALE_S: Final = 20.0
 """The age from which data is labelled with its age."""
 
@@ -84,6 +84,10 @@ class TopicTab:
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the read failures of this tab, apart from those of the whole console."""
+        return ()
+
+    def heading(self) -> Sequence[Line]:
+        """Return the lines that are shown between the tab bar and the table."""
         return ()
 
     def note(self) -> Line:

@@ -1,0 +1,185 @@
+"""The keys tab of a topic's page."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any, Final
+
+import pytest
+
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.polling import topic_details
+from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.key_stats import sampler
+from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, Skew, SkewCause
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.tui.actions.page_stack import Location, ScreenName
+from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.tui.builders import small
+from tests.tui.harness import Console, console
+
+KEYS_TAB: Final = Location(ScreenName.TOPIC, "orders", "keys")
+
+
+def shares(*keys: bytes) -> tuple[KeyShare, ...]:
+    return tuple(
+        KeyShare(
+            Record("orders", 3, 0, 0, TimestampType.CREATE, key, None), 0.6 / rank, 600 // rank, (2 + rank,)
+        )
+        for rank, key in enumerate(keys, 1)
+    )
+
+
+STATS: Final = KeyStats(
+    "orders", 6, 3_600, 90_000, 1_000, 200_000, 6, keys=shares(b"customer-1", b"guest", b""), distinct_keys=3,
+    null_key_share=0.0, tombstones=10, tombstone_share=0.01, key_sizes=Percentiles(10, 10, 10, 10),
+    value_sizes=Percentiles(200, 400, 900, 5_000), largest_batch_bytes=16_000, max_message_bytes=1_048_588,
+    skew=Skew(4.0, 3, 0.67), cause=SkewCause.HOT_KEY, explanation="One key has 60% of the records.",
+    advice="Neither more partitions nor more than 2 consumers will help. Use a finer key, or salt this key.",
+)  # fmt: skip
+
+
+class Sampler:
+    """A stand-in for `sample_keys` that counts its calls, and waits halfway while `may_finish` is clear."""
+
+    def __init__(self) -> None:
+        self.result: KeyStats | AdapterError = STATS
+        self.calls = 0
+        self.may_finish = asyncio.Event()
+        self.may_finish.set()
+
+    async def __call__(self, *_: object, progress: sampler.Progress) -> KeyStats:
+        self.calls += 1
+        progress(1, 2)
+        await self.may_finish.wait()
+        if isinstance(self.result, AdapterError):
+            raise self.result
+        return self.result
+
+
+@pytest.fixture
+def samples(monkeypatch: pytest.MonkeyPatch) -> Sampler:
+    async def details(*_: object, **__: object) -> TopicDetails:
+        return TopicDetails()
+
+    monkeypatch.setattr(topic_details, "fetch_topic_details", details)
+    monkeypatch.setattr(sampler, "sample_keys", stub := Sampler())
+    return stub
+
+
+def keys_console(**settings: Any) -> Any:
+    return console(small(), cluster=SimpleNamespace(pool=None), **settings)
+
+
+async def show(ui: Console, text: str) -> None:
+    await ui.app.show_place(KEYS_TAB)
+    await ui.until(lambda: text in ui.text)
+
+
+def exported_texts(directory: Path) -> list[str]:
+    return [path.read_text() for path in directory.glob("ktui-*")]
+
+
+def visited(ui: Console, monkeypatch: pytest.MonkeyPatch) -> list[Location]:
+    """Record the locations that the console is asked to open, instead of opening them."""
+    locations: list[Location] = []
+
+    async def go(location: Location, **_: object) -> None:
+        locations.append(location)
+
+    monkeypatch.setattr(ui.app.dispatch, "go", go)
+    return locations
+
+
+async def test_a_sample_is_taken_only_on_opening_and_on_refresh(samples: Sampler) -> None:
+    samples.may_finish.clear()
+    async with keys_console() as ui:
+        await ui.app.show_place(Location(ScreenName.TOPIC, "orders"))
+        await ui.pass_time(1)
+        assert samples.calls == 0
+        await ui.command("hot-keys")
+        await ui.until(lambda: samples.calls == 1)
+        await ui.pass_time(1)
+        assert "Sampling records: 50%" in ui.text
+        samples.may_finish.set()
+        await ui.until(lambda: "customer-1" in ui.text)
+        assert ui.line_with("customer-1").split() == ["60.0%", "600", "3", "customer-1"]
+        for part in (
+            "[keys]",
+            "4.0 times the mean (partition 3)",
+            "1,000 records",
+            "max.message.bytes",
+            "<empty>",
+        ):
+            assert part in ui.text
+        await ui.pass_time(3_600)
+        assert (samples.calls, "Taken 1h ago" in " ".join(ui.text.split())) == (1, True)
+        await ui.press("r")
+        await ui.pass_time(1)
+        await ui.until(lambda: samples.calls == 2)
+        await ui.press("tab")
+        assert "times the mean" not in ui.text
+
+
+async def test_a_denied_sample_is_not_retried_by_itself(samples: Sampler) -> None:
+    samples.result = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic orders")
+    async with keys_console() as ui:
+        await show(ui, "Cannot sample: needs Read on topic orders. Press r to retry.")
+        await ui.pass_time(3_600)
+        assert samples.calls == 1
+
+
+async def test_unread_partitions_are_named(samples: Sampler) -> None:
+    samples.result = replace(STATS, partitions_read=4, unread=dict.fromkeys((1, 5), "broker 2 is silent"))
+    async with keys_console() as ui:
+        await show(ui, "broker 2 is silent")
+        assert "partitions 1, 5" in ui.text
+        assert "4 of 6" in ui.text
+
+
+async def test_enter_tails_exactly_the_selected_key(
+    samples: Sampler, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    keys = (b"customer-1", b"", b"null", b'a "b" or c', b"\x1b[2J\xff", (42).to_bytes(8))
+    samples.result = replace(STATS, keys=shares(*keys))
+    async with keys_console(size=(80, 30)) as ui:
+        await show(ui, "\\x1b[2J")
+        locations = visited(ui, monkeypatch)
+        await ui.press(*["enter", "down"] * len(keys))
+        assert {(one.screen, one.subject) for one in locations} == {(ScreenName.TAIL, "orders")}
+        assert tuple(parse_filter(str(one.aspect), 0).exact_key for one in locations) == keys
+
+
+async def test_a_masked_field_appears_nowhere(
+    samples: Sampler, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    samples.result = replace(STATS, keys=shares(b'{"shop":"berlin","card":"secret-1"}', b"secret-2"))
+    async with keys_console(mask_rules=(MaskRule("orders", ".card", RecordPart.KEY),)) as ui:
+        await show(ui, "berlin")
+        shown = [ui.text, str(ui.app.pages.view.clipboard_text())]
+        for file_format in ("csv", "json"):
+            await ui.command(f"export {file_format}")
+        await ui.until(lambda: len(exported_texts(tmp_path)) == 2)
+        await ui.until(lambda: all(one.is_finished for one in ui.app.workers if one.group == "export"))
+        shown += exported_texts(tmp_path)
+        assert all("berlin" in text and "secret" not in text for text in shown)
+        locations = visited(ui, monkeypatch)
+        await ui.press("enter")
+        assert locations == [Location(ScreenName.TAIL, "orders", "partition=3")]
+        await ui.command("filter secret")
+        await ui.until(lambda: not ui.app.pages.view.table.listed_rows.count)
+
+
+async def test_keys_are_decoded_once_their_schema_has_loaded(samples: Sampler) -> None:
+    samples.result = replace(STATS, keys=shares(b"\0\0\0\0\x07\x54"))
+    with StubRegistry() as registry:
+        registry.add(7, {"type": "record", "name": "Key", "fields": [{"name": "id", "type": "long"}]})
+        async with keys_console(schema_registry=registry.url) as ui:
+            await show(ui, '{"id":42}')

@@ -1,0 +1,15 @@
+"""Creates the record decoder for a command."""
+
+from __future__ import annotations
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.dead_letters.masks import DeadLetterMasks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.schemas import create_schema_registry
+
+
+def create_decoder(target: ConnectionConfig) -> Decoder:
+    """Create a decoder with the target's Schema Registry, schema files and masks."""
+    url = target.schema_registry
+    registry = create_schema_registry(url, target.via, target.trust(url), target.schema_files)
+    return Decoder(registry, DeadLetterMasks(target.mask_rules))

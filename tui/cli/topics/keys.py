@@ -1,0 +1,162 @@
+"""The implementation of `ktui topic keys`."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sys
+from base64 import b64encode
+from collections.abc import Iterator, Sequence
+from typing import Any, Final, NamedTuple
+
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.leaders import unknown_topic
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart
+from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, SampleLimits
+from ktui.adapters.records.key_stats.sampler import TIMEOUTS_PER_SAMPLE, sample_keys
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_note
+from ktui.tui.cli.printing import print_lines, print_read_failures
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.cli.records.decoding import create_decoder
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import number, percent
+from ktui.tui.text.key_stats import (
+    decoding_failure,
+    describe_sample,
+    format_key,
+    format_key_partitions,
+    format_share,
+    no_keys_message,
+    summary_lines,
+    unread_failures,
+)
+from ktui.widgets.text.cells import plain
+
+Json = dict[str, Any]
+_TITLES: Final = ("SHARE", "SAMPLED", "PARTITION", "KEY")
+_CSV_COLUMNS: Final = (
+    "key",
+    "share",
+    "partition",
+    "count",
+    "partitions",
+    "masked",
+    "key_base64",
+    "not_decoded",
+)
+
+
+class ListedKey(NamedTuple):
+    """A key of the output, with its decoded and masked text."""
+
+    stats: KeyShare
+    decoded: DecodedText
+
+
+async def show_keys(
+    target: ConnectionConfig, name: str, *, top: int, records: int, as_json: bool, as_csv: bool
+) -> int:
+    """Sample a topic, print its most frequent keys and the sample's statistics, and return the exit code."""
+    decoder = create_decoder(target)
+    stats = await _sample(target, name, SampleLimits(records, seconds=TIMEOUTS_PER_SAMPLE * target.timeout_s))
+    await decoder.prepare(key.record for key in stats.keys[:top])
+    keys = [ListedKey(key, decoder.read_part(key.record, RecordPart.KEY)) for key in stats.keys[:top]]
+    if as_json:
+        # As in `ktui tail --json`, the output is ASCII so that keys cannot control a terminal.
+        print_lines((json.dumps(keys_document(stats, keys)).replace("\x7f", "\\u007f"),))
+        return ExitCode.DONE
+    if as_csv:
+        print_csv(_CSV_COLUMNS, map(_key_document, keys))
+        print_note(f"sampled {describe_sample(stats)}" if keys else no_keys_message(stats))
+    else:
+        print_lines(_text_lines(stats, keys))
+    print_read_failures(unread_failures(stats, 0.0))
+    return ExitCode.DONE
+
+
+async def _sample(target: ConnectionConfig, name: str, limits: SampleLimits) -> KeyStats:
+    """Connect and take the sample, showing its progress on a terminal. Raises AdapterError."""
+    brokers, line, is_terminal = create_broker_lookup(target), ProgressLine(), sys.stderr.isatty()
+
+    def show_progress(scanned: int, planned: int) -> None:
+        if is_terminal:
+            line.show(f"Sampling records: {percent(scanned, planned)}")
+
+    try:
+        await brokers.find_once()
+        topic = await KafkaClient(brokers.pool, timeout_s=target.timeout_s).describe_topic(name)
+        if topic is None:
+            raise unknown_topic(name)
+        return await sample_keys(brokers.pool, topic, limits, progress=show_progress)
+    finally:
+        line.show("")
+        await brokers.close()
+
+
+def _text_lines(stats: KeyStats, keys: Sequence[ListedKey]) -> Iterator[str]:
+    """Yield the table of keys, followed by the summary of the sample."""
+    rows = [
+        (format_share(key.share), number(key.count), format_key_partitions(key), format_key(decoded))
+        for key, decoded in keys
+    ]
+    yield from table_lines(_TITLES, rows, right=_TITLES[:-1]) if rows else (no_keys_message(stats),)
+    if summary := summary_lines(stats, shutil.get_terminal_size().columns if sys.stdout.isatty() else None):
+        yield ""
+        yield from map(plain, summary)
+
+
+def keys_document(stats: KeyStats, keys: Sequence[ListedKey]) -> Json:
+    """Return a sample as a JSON document. Scripts rely on its fields. Unknown values are null."""
+    skew = stats.skew
+    is_known = bool(stats.records_read) or not stats.unread
+    return {
+        "topic": stats.topic,
+        "records_read": stats.records_read,
+        "keys": [_key_document(key) for key in keys],
+        "distinct_keys": stats.distinct_keys if is_known else None,
+        "distinct_keys_exact": stats.is_distinct_exact if is_known else None,
+        "null_keys": stats.null_keys if is_known else None,
+        "null_key_share": stats.null_key_share,
+        "tombstones": stats.tombstones if is_known else None,
+        "tombstone_share": stats.tombstone_share,
+        "key_bytes": _sizes_document(stats.key_sizes),
+        "value_bytes": _sizes_document(stats.value_sizes),
+        "largest_batch_bytes": stats.largest_batch_bytes,
+        "max_message_bytes": stats.max_message_bytes,
+        "compacted": stats.is_compacted,
+        "skew": None if skew is None else skew.ratio,
+        "busiest_partition": None if skew is None else skew.partition,
+        "cause": stats.cause,
+        "summary": stats.explanation,
+        "advice": stats.advice,
+        "window_s": stats.window_s,
+        "bytes_read": stats.bytes_read,
+        "partitions": stats.partition_count,
+        "partitions_read": stats.partitions_read,
+        "partitions_skipped": stats.skipped_partitions,
+        "unread": [{"partition": partition, "reason": reason} for partition, reason in stats.unread.items()],
+        "stopped_by": stats.stopped_by,
+    }
+
+
+def _key_document(listed: ListedKey) -> Json:
+    """Return one key as a JSON object. Its exact bytes are left out if they could reveal a masked field."""
+    key, decoded = listed
+    return {
+        # JSON escapes can decode to lone surrogates, which no output encoding accepts.
+        "key": decoded.text.encode("utf-8", "backslashreplace").decode(),
+        "share": key.share,
+        "partition": key.partition,
+        "count": key.count,
+        "partitions": list(key.partitions),
+        "masked": decoded.is_masked,
+        "key_base64": b64encode(key.record.key or b"").decode() if decoded.shows_bytes else None,
+        "not_decoded": decoding_failure(decoded),
+    }
+
+
+def _sizes_document(sizes: Percentiles | None) -> Json | None:
+    return None if sizes is None else sizes._asdict()
