@@ -14,7 +14,7 @@ from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.text.formats import number
+from ktui.tui.text.open_transactions import describe_open_offsets
 from ktui.tui.text.sanitise import safe
 
 _TITLES = ("PRODUCER", "EPOCH", "TRANSACTIONAL ID", "PARTITIONS", "LAST WRITE", "OPEN TRANSACTION")
@@ -116,10 +116,9 @@ def _producer_table_lines(result: TopicProducers) -> Iterator[str]:
 def format_open_transactions(one: TopicProducer) -> str:
     """Format a producer's open transactions as partitions with their first open offsets, grouped by status.
 
-    For example: `0 from 1,234, 3 from 77 (live)`.
+    For example: `live on partition 0 from offset 1,234, partition 3 from offset 77`.
     """
     texts = (
-        ", ".join(f"{index} from {number(offset)}" for index, offset in offsets.items()) + f" ({status})"
-        for status, offsets in one.open_by_status.items()
+        f"{status} on {describe_open_offsets(offsets)}" for status, offsets in one.open_by_status.items()
     )
     return "; ".join(texts) or "-"

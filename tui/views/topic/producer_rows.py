@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.cells.values import time_cell
 from ktui.tui.text.formats import age, number
+from ktui.tui.text.open_transactions import describe_open_offsets
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.tables.rows import Row
@@ -21,7 +22,7 @@ COLUMNS: Final = (
     ColumnSpec("transactional", "TRANSACTIONAL ID", 24, grow=True, min_width=14),
     ColumnSpec("partitions", "PARTS", 5, Align.RIGHT, label="partitions"),
     ColumnSpec("last", "LAST WRITE", 12),
-    ColumnSpec("open", "OPEN TRANSACTION", 30, grow=True, min_width=26),
+    ColumnSpec("open", "OPEN TRANSACTION", 46, grow=True, min_width=26),
     ColumnSpec("epoch", "EPOCH", 5, Align.RIGHT, rank=1),
 )
 _NONE: Final = "-"
@@ -62,17 +63,12 @@ def _producer_row(producer: TopicProducer, times: TimeFormatter, now: float) -> 
 
 
 def _describe_open_transactions(producer: TopicProducer, now: float) -> str:
-    """Describe a producer's open transactions, as in `live 12s: 1 from 200, 2 from 200`.
-
-    The status and age come first, then each partition with its first open offset.
-    """
+    """Describe a producer's open transactions, as in `live for 12s on partition 1 from offset 200`."""
     started = None if producer.transaction is None else producer.transaction.started_at
     texts = []
     for status, offsets in producer.open_by_status.items():
         # The coordinator's start time says nothing about a transaction that the coordinator does not list.
         is_listed = status in (TransactionStatus.LIVE, TransactionStatus.COMPLETING)
-        since = f" {age(max(0.0, now - started))}" if is_listed and started is not None else ""
-        partitions = [f"{index} from {number(offset)}" for index, offset in offsets.items()]
-        more = ", …" if len(partitions) > _MAX_LISTED_PARTITIONS else ""
-        texts.append(f"{status}{since}: {', '.join(partitions[:_MAX_LISTED_PARTITIONS])}{more}")
+        since = f" for {age(max(0.0, now - started))}" if is_listed and started is not None else ""
+        texts.append(f"{status}{since} on {describe_open_offsets(offsets, _MAX_LISTED_PARTITIONS)}")
     return "; ".join(texts) or _NONE

@@ -48,11 +48,11 @@ async def show(ui: Console) -> None:
 
 async def test_open_transactions_are_told_with_their_age_and_offset(monkeypatch: pytest.MonkeyPatch) -> None:
     answer(monkeypatch, TopicProducers((WRITER,)))
-    async with console(small(), cluster=SimpleNamespace(pool=None)) as ui:
+    async with console(small(), size=(120, 24), cluster=SimpleNamespace(pool=None)) as ui:
         await show(ui)
         line = ui.line_with("payer")
         assert line.split()[:3] == ["7", "payer", "2"]
-        assert "live 1m: 1 from 1,234" in line
+        assert "live for 1m on partition 1 from offset 1,234" in line
 
 
 async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
@@ -60,9 +60,9 @@ async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
 ) -> None:
     hanging = replace(WRITER, verdicts={1: TransactionVerdict(TransactionStatus.HANGING)})
     answer(monkeypatch, TopicProducers((hanging,)))
-    async with console(small(), cluster=SimpleNamespace(pool=None)) as ui:
+    async with console(small(), size=(120, 24), cluster=SimpleNamespace(pool=None)) as ui:
         await show(ui)
-        assert "hanging: 1 from 1,234" in ui.line_with("payer")
+        assert "hanging on partition 1 from offset 1,234" in ui.line_with("payer")
 
 
 @pytest.mark.parametrize(
