@@ -9,6 +9,7 @@ from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
 from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.screen_names import ScreenName
 from ktui.tui.tty import terminal
 from ktui.tui.views.view import View
 
@@ -131,11 +132,14 @@ def usage_instructions(command: Command, keymap: Mapping[str, str]) -> str:
 def _changes_location(shown: ConsoleContext, command: Command) -> bool:
     """Return whether the command would navigate away from the current location.
 
-    The target can be another screen, another sort order of a list, or another subject on a screen with a
-    picker.
+    The target can be another screen, another sort order of a list, a tab of a topic, or another subject on a
+    screen with a picker.
     """
     place, here = target_location(shown, command), shown.page_stack.here
     is_choosing = here.subject is None and SCREENS[here.screen].choice
     if place is not None and (is_choosing or (command.name in SCREENS and SCREENS[command.name].choice)):
         return place != here
-    return place is not None and (command.starts_over or place.screen != here.screen)
+    if place is None:
+        return False
+    is_topic_tab = place.screen == ScreenName.TOPIC and place.aspect is not None
+    return command.starts_over or is_topic_tab or place.screen != here.screen

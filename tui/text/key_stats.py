@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.decoded_text import DecodedText
 from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, SkewCause
-from ktui.tui.text.formats import counted, duration_ms, first_few, number, size, size_with_unit
+from ktui.tui.text.formats import age, counted, first_few, number, size, size_with_unit
 from ktui.tui.text.labels import EMPTY
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -19,6 +19,9 @@ _LABEL_WIDTH: Final = 8
 _MAX_KEY_CHARS: Final = 500
 _MAX_LISTED_PARTITIONS: Final = 3
 _NEAR_LIMIT: Final = 0.9
+_PERIODS: Final[Mapping[float | None, str]] = {
+    None: "the whole log", 3_600: "the last hour", 86_400: "the last day", 604_800: "the last week",
+}  # fmt: skip
 
 
 class _Fact(NamedTuple):
@@ -62,7 +65,8 @@ def unread_failures(stats: KeyStats, since: float) -> list[ReadFailure]:
     """Return one read failure for each reason why partitions could not be read."""
     by_reason: defaultdict[str, list[str]] = defaultdict(list)
     for partition, reason in stats.unread.items():
-        by_reason[reason].append(str(partition))
+        # Some reasons name their partition, which would give each of thousands a line of its own.
+        by_reason[reason.replace(f"{stats.topic}-{partition} has ", "")].append(str(partition))
     return [
         ReadFailure(
             "records",
@@ -118,9 +122,7 @@ def _describe_skew(stats: KeyStats) -> str:
 
 def describe_sample(stats: KeyStats) -> str:
     """Describe how much was read, from which period and partitions, and which limit cut the sample short."""
-    period = (
-        "all retained" if stats.window_s is None else f"the last {duration_ms(round(stats.window_s * 1000))}"
-    )
+    period = _PERIODS.get(stats.window_s) or f"the last {age(stats.window_s or 0)}"
     partitions = counted(stats.partition_count, "partition")
     if stats.partitions_read < stats.partition_count:
         partitions = (
@@ -128,7 +130,7 @@ def describe_sample(stats: KeyStats) -> str:
         )
     limit = "" if stats.stopped_by is None else f", cut short by the {stats.stopped_by} limit"
     read = f"{counted(stats.records_read, 'record')} ({size_with_unit(stats.bytes_read)})"
-    return f"{read} of {period}, from {partitions}{limit}"
+    return f"{read} from {period}, in {partitions}{limit}"
 
 
 def _with_share(text: str, share: float | None) -> str:

@@ -31,7 +31,7 @@ class _Diagnosis(NamedTuple):
 def with_skew(stats: KeyStats, window: WriteWindow, tally: Tally) -> KeyStats:
     """Return `stats` with the skew, its cause and advice."""
     if window.errors:
-        return replace(stats, explanation="The offsets of some partitions could not be read.")
+        return replace(stats, explanation="Some partitions could not be read, so the shares leave them out.")
     if not window.total:
         return replace(stats, explanation="The topic has no records.")
     busiest = max(window.written, key=lambda partition: len(window.written[partition]))
@@ -77,10 +77,11 @@ def _stands_out(share: float, stats: KeyStats) -> bool:
 def _hot_key(share: float) -> _Diagnosis:
     """Describe a hot key. Its records all go to one consumer, which limits how many consumers are useful."""
     consumers = ceil(round(1 / share, 1))
+    percentage = f"{100 * share:.0f}" if share >= 0.1 else f"{100 * share:.2g}"
     limit = "a second consumer" if consumers == 1 else f"more than {consumers:,} consumers"
     return _Diagnosis(
         SkewCause.HOT_KEY,
-        f"One key has {share:.{0 if share >= 0.1 else 2}%} of the records.",
+        f"One key has {percentage}% of the records.",
         f"Neither more partitions nor {limit} will help. Use a finer key, or salt this key if its "
         "records need no order.",
     )

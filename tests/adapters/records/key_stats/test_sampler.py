@@ -207,6 +207,19 @@ def test_partitions_that_are_skipped_do_not_inflate_the_shares(cluster: LogClust
     assert stats.keys[0].share == pytest.approx(1 / 50)
 
 
+@pytest.mark.thorough
+def test_ten_thousand_partitions_need_a_bounded_number_of_fetches(
+    cluster: LogCluster, sample: Sample
+) -> None:
+    logs = cluster.create(TOPIC, 10_000)
+    for index, log in enumerate(logs):
+        log.append([(b"k%d" % index, b"v")])
+    fill(logs[7_000], [b"hot"] * 1_000)
+    stats = sample()
+    assert (stats.partitions_read, stats.skipped_partitions, len(cluster.fetches) < 400) == (256, 9_744, True)
+    assert (stats.keys[0].partition, stats.keys[0].share) == (7_000, pytest.approx(1 / 11))
+
+
 def slow_down(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch, delay_s: float) -> None:
     respond = cluster.respond
 

@@ -100,7 +100,7 @@ def visited(ui: Console, monkeypatch: pytest.MonkeyPatch) -> list[Location]:
 async def test_a_sample_is_taken_only_on_opening_and_on_refresh(samples: Sampler) -> None:
     samples.may_finish.clear()
     async with keys_console() as ui:
-        await ui.app.show_place(Location(ScreenName.TOPIC, "orders"))
+        await ui.command("topic orders")
         await ui.pass_time(1)
         assert samples.calls == 0
         await ui.command("hot-keys")
@@ -136,10 +136,12 @@ async def test_a_denied_sample_is_not_retried_by_itself(samples: Sampler) -> Non
 
 
 async def test_unread_partitions_are_named(samples: Sampler) -> None:
-    samples.result = replace(STATS, partitions_read=4, unread=dict.fromkeys((1, 5), "broker 2 is silent"))
+    samples.result = replace(
+        STATS, partitions_read=4, unread={index: f"orders-{index} has no leader" for index in (1, 5)}
+    )
     async with keys_console() as ui:
-        await show(ui, "broker 2 is silent")
-        assert "partitions 1, 5" in ui.text
+        await show(ui, "no leader")
+        assert "partitions 1, 5: no leader" in ui.text
         assert "4 of 6" in ui.text
 
 
