@@ -94,12 +94,17 @@ class ChangeExecutor:
         """The admin client, which callers may use for the reads they need to choose a change."""
         self._target = target
         self.is_dry_run = target.is_dry_run
+        self.timeout_s = target.timeout_s
         self._principal = principal
         self._guard = ChangeGuard.from_config(target, lock)
         self._paths = paths or ChangePaths()
         self.state_folder = self._paths.audit.parent
         self._audit = AuditLog(self._paths.audit)
         self._wait_policy = patience or WaitPolicy()
+
+    def is_protected(self, topic: str) -> bool:
+        """Return whether the profile protects a topic from changes."""
+        return self._guard.protecting_pattern(topic) is not None
 
     async def defaults(self) -> TopicDefaults:
         """Read the brokers' defaults for new topics."""

@@ -18,6 +18,7 @@ from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _SEPARATORS: Final = re.compile(r"[\s,]+")
+_PERCENT: Final = re.compile(r"([0-9]{1,3}(?:\.[0-9]{1,6})?)\s*%?")
 
 
 @frozen
@@ -78,6 +79,15 @@ def parse_byte_rate(text: str, now: FieldTimeContext) -> int:
     if size < 1:
         raise ValueError("expected bytes per second, such as 20M, 500k or 1000")
     return size
+
+
+def parse_percent(text: str, now: FieldTimeContext) -> float:
+    """Parse `80` or `80%` into a fraction. A value below 1 is refused, because `0.8` is probably meant as 80%."""
+    del now
+    match = _PERCENT.fullmatch(text)
+    if match is None or not 1 <= float(match[1]) <= 100:
+        raise ValueError("expected a percentage from 1 to 100, such as 80 or 80%")
+    return round(float(match[1]) / 100, 8)
 
 
 class ZonedTimestamp(NamedTuple):

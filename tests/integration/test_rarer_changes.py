@@ -100,3 +100,22 @@ def test_by_hand_off_a_broker_and_every_leader_from_the_shell(real: Real) -> Non
     confirmed = ("--confirm", "placed", "--confirm", "placed2")
     real.done("topic", "delete", "placed", "placed2", *confirmed)
     wait_until(lambda: not {"placed", "placed2"} & real.client.look().topics, WITHIN_S, "both are gone")
+
+
+@pytest.mark.kraft
+def test_a_drain_skips_a_cordoned_broker_and_respects_the_limit(real: Real) -> None:
+    real.client.create("cordoned", assignment=[[1], [1], [2]])
+    real.produce("cordoned", 200, partition=2, size=1_000)
+    drain = ("partition", "reassign", "--topic", "cordoned", "--from-broker", "1")
+    assert "→ 3" in real.done(*drain)
+    real.done("config", "set", "--broker", "3", "cordoned.log.dirs=*")
+    try:
+        wait_until(
+            lambda: "are cordoned" in real.ktui(*drain).stderr, WITHIN_S, "broker 3 reports the cordon"
+        )
+        assert "above the disk limit of 1%" in real.refused(2, *drain, "--limit", "1")
+        real.done(*drain, "--limit", "100", "--execute")
+        real.wait_for_replicas("cordoned", {0: {2}, 1: {2}, 2: {2}})
+    finally:
+        real.done("config", "delete", "--broker", "3", "cordoned.log.dirs")
+    real.client.delete("cordoned")

@@ -26,7 +26,6 @@ from ktui.adapters.changes.operations.elect_leaders import (
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.reassignments.move_throttle import involved_brokers
-from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
@@ -43,6 +42,7 @@ from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.parsing.fields import Field, Values
+from ktui.adapters.placement.model import Replicas
 from ktui.frozen import frozen
 
 _UNKNOWN_OUTCOME_MESSAGE = (

@@ -23,12 +23,12 @@ from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
+from ktui.adapters.changes.reassignments.batched.requests import name_log_dirs
 from ktui.adapters.changes.reassignments.completion import explain_misplaced, wait_for_reassignments
 from ktui.adapters.changes.reassignments.copy_size import copy_warnings
 from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
 from ktui.adapters.changes.reassignments.hidden_replicas import HiddenReplicasWarning, check_hidden_replicas
 from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle, involved_brokers
-from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.request import (
     EMPTY_REASSIGNMENT_REQUEST,
@@ -56,6 +56,7 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.parsing.fields import Values
+from ktui.adapters.placement.model import DEFAULT_LIMIT, PlacementPlan, Replicas
 from ktui.frozen import frozen
 
 MAX_REASSIGNED_PARTITIONS: Final = 1_000
@@ -83,6 +84,8 @@ class Reassign(Change):
     """The user's input, for as long as `moves` still has to be computed from it."""
     before: Mapping[TopicPartition, Replicas] | None = None
     """The replicas of each partition when the plan was made."""
+    placement: PlacementPlan | None = None
+    """The planner's result, with its notes and log directories, unless the user chose the brokers."""
 
 
 class ReassignOperation(Operation[Reassign]):
@@ -102,10 +105,13 @@ class ReassignOperation(Operation[Reassign]):
     reads_snapshot = True
     spares_internal = False
     fields = REASSIGN_FIELDS
-    intro = "Brokers are chosen by rack, then by load. You can review the plan first."
+    intro = "Brokers are chosen by rack, then by disk usage. You can review the plan first."
 
     def build_change(self, values: Values) -> Reassign:
-        wanted = ReassignmentRequest(values["topics"], **dict([values["how"]]))
+        limit = values.get("limit")
+        wanted = ReassignmentRequest(values["topics"], **dict([values["how"]]), limit=limit or DEFAULT_LIMIT)
+        if limit is not None and wanted.factor is None and wanted.from_broker is None:
+            raise ConfigError("--limit requires --from-broker or --replication-factor.")
         if wanted.factor is not None and not wanted.topics:
             raise ConfigError("To change the replication factor, specify at least one topic.")
         return Reassign({}, values["throttle"], wanted=wanted)
@@ -202,6 +208,7 @@ class ReassignOperation(Operation[Reassign]):
                     context.identity.brokers,
                     context.snapshot.sizes.by_broker,
                 ),
+                *(() if change.placement is None else change.placement.notes),
                 *_plan_warnings(change, current, running),
                 *_down_broker_warnings(change, down),
                 *_throttle_warnings(change, _involved_brokers(change, current), throttled, busy),
@@ -230,6 +237,7 @@ class ReassignOperation(Operation[Reassign]):
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Reassign) -> ChangeEvidence:
         current = await fetch_replicas(context.admin, change.moves)
         throttle = ReassignmentThrottle(context.admin, current, change.moves, context.timeout_s)
+        await _name_log_dirs(context, change)
         context.report_sent(plan)
         try:
             if change.throttle is not None:
@@ -269,6 +277,13 @@ class ReassignOperation(Operation[Reassign]):
                 lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
             )
         )
+
+
+async def _name_log_dirs(context: ApplyContext, change: Reassign) -> None:
+    """Tell brokers which directory has room for each new replica. Raises RequestError if one refuses."""
+    refused = await name_log_dirs(context, () if change.placement is None else change.placement.moves)
+    for (topic, index), reason in refused.items():
+        raise RequestError(0, "LOG_DIR_REFUSED", f"Nothing was reassigned: for {topic}-{index}, {reason}.")
 
 
 def _nothing_to_reassign_error(hidden: HiddenReplicasWarning | None) -> RequestError:

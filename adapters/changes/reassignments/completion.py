@@ -11,12 +11,12 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle
-from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.placement.model import Replicas
 
 _POLL_INTERVAL_FACTOR: Final = 5
 """The multiple of the usual poll interval that is used for reassignments, which are slow."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.placement.model import Replicas
 
 
 async def fetch_replicas(

@@ -8,7 +8,6 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
-from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
@@ -30,6 +29,7 @@ from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.placement.model import Replicas
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 

@@ -2,23 +2,14 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import replace
+from collections.abc import Collection, Iterator, Mapping
 
-from ktui.adapters.changes.reassignments.planner import (
-    CandidateBrokers,
-    Replicas,
-    assign_off_broker,
-    assign_replication_factor,
-)
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
-from ktui.adapters.cluster.problems.storage import DISK_WARNING_RATIO
-from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.errors import RequestError
 
 RunningReassignments = Mapping[TopicPartition, Reassignment]
 """The reassignments in progress, as `fetch_reassignments` returns them."""
@@ -59,63 +50,3 @@ def electable_partitions(
         if row.leader != row.replicas[0] and row.replicas[0] in row.isr:
             found.setdefault(topic, []).append(index)
     return {topic: tuple(indexes) for topic, indexes in found.items()}
-
-
-def plan_replication_factor(
-    snapshot: ClusterSnapshot, topics: TopicSelection, factor: int, running: RunningReassignments
-) -> Mapping[TopicPartition, Replicas]:
-    """Return the reassignments that give each selected partition this replication factor."""
-    return assign_replication_factor(
-        _with_target_replicas(selected_partitions(snapshot, topics), running),
-        factor,
-        candidate_brokers(snapshot),
-    )
-
-
-def plan_broker_drain(
-    snapshot: ClusterSnapshot, broker: int, topics: TopicSelection | None, running: RunningReassignments
-) -> Mapping[TopicPartition, Replicas]:
-    """Return the reassignments that move the selected topics (all, if None) off a broker.
-
-    Raises ConfigError if the broker does not exist.
-    """
-    if snapshot.broker(broker) is None:
-        raise ConfigError(f"Broker {broker} does not exist in this cluster.")
-    rows = _with_target_replicas(selected_partitions(snapshot, topics), running)
-    return assign_off_broker(rows, broker, candidate_brokers(snapshot), snapshot.sizes.replicas.get(broker))
-
-
-def _with_target_replicas(
-    rows: Iterable[tuple[TopicPartition, Partition]], running: RunningReassignments
-) -> Iterator[tuple[TopicPartition, Partition]]:
-    """Yield the partitions with the replicas that they will have once their running reassignments finish.
-
-    During a reassignment, Kafka reports the old and new replicas together.
-    """
-    for key, row in rows:
-        move = running.get(key)
-        if move is not None:
-            row = replace(row, replicas=tuple(b for b in row.replicas if b not in move.removing))
-        yield key, row
-
-
-def candidate_brokers(snapshot: ClusterSnapshot) -> CandidateBrokers:
-    """Return the brokers that are up, with their racks, replica counts, sizes and spare disk space."""
-    racks = {broker.id: broker.rack for broker in snapshot.brokers if broker.state is BrokerState.UP}
-    load = Counter({broker: share.replicas for broker, share in snapshot.shares.items()})
-    sizes = snapshot.sizes.by_broker
-    are_sizes_complete = all(broker in sizes or not load[broker] for broker in racks)
-    return CandidateBrokers(
-        racks, load, Counter(sizes if are_sizes_complete else {}), dict(_disk_headroom(snapshot))
-    )
-
-
-def _disk_headroom(snapshot: ClusterSnapshot) -> Iterator[tuple[int, float]]:
-    """Yield each broker with the bytes it can add before its disk reaches the warning threshold.
-
-    Brokers with several log directories are skipped, because those may share a volume and the broker chooses
-    among them.
-    """
-    for broker, disks in snapshot.sizes.directories.items():
-        if len(disks) == 1 and disks[0].total_bytes is not None and disks[0].usable_bytes is not None:
-            yield broker, disks[0].usable_bytes - (1 - DISK_WARNING_RATIO) * disks[0].total_bytes

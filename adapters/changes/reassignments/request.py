@@ -2,31 +2,36 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.reassignments.layout import build_layout, read_layout
 from ktui.adapters.changes.reassignments.partition_selection import (
     RunningReassignments,
     TopicSelection,
-    plan_broker_drain,
-    plan_replication_factor,
+    selected_partitions,
 )
-from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import Field, OneOf, parse_byte_rate, parse_whole_number
+from ktui.adapters.parsing.fields import Field, OneOf, parse_byte_rate, parse_percent, parse_whole_number
+from ktui.adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PlacementPlan, Replicas
+from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 ChosenPartitions = dict[str, tuple[int, ...]]
 _MAX_LISTED_TOPICS: Final = 5
 DRAIN_BROKER_LABEL: Final = "drain a broker"
+_FACTOR_LABEL: Final = "change replication factor"
 REASSIGN_FIELDS: Final = (
     OneOf("how", "Action", (
-        Field("factor", "change replication factor",
+        Field("factor", _FACTOR_LABEL,
               "Change the replication factor to N.", option="--replication-factor",
               metavar="N", read=parse_whole_number, value_label="Replication factor", hint="replicas per partition"),
         Field("from_broker", DRAIN_BROKER_LABEL, "Move all replicas off "
@@ -44,6 +49,11 @@ REASSIGN_FIELDS: Final = (
     Field("throttle", "Throttle",
           "Limit replication to this many bytes per second per broker, e.g. 20M.", option="--throttle",
           metavar="BYTES", read=parse_byte_rate, hint="bytes/s per broker, e.g. 20M; empty: no throttle"),
+    Field("limit", "Disk limit",
+          f"With --from-broker or --replication-factor, never fill a disk above this usage.  "
+          f"[default: {100 * DEFAULT_LIMIT:g}]", option="--limit", metavar="PERCENT", read=parse_percent,
+          hint=f"% that no disk may be filled above; empty: {100 * DEFAULT_LIMIT:g}",
+          when=("how", frozenset({_FACTOR_LABEL, DRAIN_BROKER_LABEL}))),
 )  # fmt: skip
 
 
@@ -57,6 +67,8 @@ class ReassignmentRequest:
     from_broker: int | None = None
     moves: tuple[str, ...] = ()
     file: str | None = None
+    limit: float = DEFAULT_LIMIT
+    """The fraction of its disks that the planner may not fill a broker above."""
 
     @property
     def drained_broker(self) -> int | None:
@@ -86,14 +98,41 @@ class ReassignmentRequest:
             key: replicas for key, replicas in assignments.items() if not self.topics or key[0] in self.topics
         }
 
+    async def plan(
+        self,
+        admin: AdminClient,
+        snapshot: ClusterSnapshot,
+        timeout_s: float,
+        is_protected: Callable[[str], bool],
+    ) -> PlacementPlan:
+        """Read the cluster's layout, and plan the change of replication factor or the drain on a thread.
+
+        Raises ConfigError if a replica has nowhere to go, and RequestError if a topic does not exist.
+        """
+        layout = await read_layout(admin, snapshot, timeout_s)
+        return await asyncio.to_thread(self._plan_on, layout, snapshot, is_protected)
+
     def plan_moves(
         self, snapshot: ClusterSnapshot, running: RunningReassignments
     ) -> Mapping[TopicPartition, Replicas]:
-        """Compute the reassignments that change the replication factor or drain the broker."""
+        """Plan from the sizes in a snapshot, without querying the cluster. This serves the released `chosen`."""
+        sizes = snapshot.sizes
+        reports = {
+            broker: LogDirs(sizes.directories.get(broker, ()), held)
+            for broker, held in sizes.replicas.items()
+        }
+        plan = self._plan_on(build_layout(snapshot, reports, running), snapshot, lambda topic: True)
+        return {move.partition: move.after for move in plan.moves}
+
+    def _plan_on(
+        self, layout: ClusterLayout, snapshot: ClusterSnapshot, is_protected: Callable[[str], bool]
+    ) -> PlacementPlan:
+        selected = {key for key, _ in selected_partitions(snapshot, self.topics)}
         if self.factor is not None:
-            return plan_replication_factor(snapshot, self.topics, self.factor, running)
+            return plan_replication_factor(layout, self.factor, selected, self.limit)
         assert self.from_broker is not None
-        return plan_broker_drain(snapshot, self.from_broker, self.topics or None, running)
+        protected = {topic.name for topic in snapshot.topics if is_protected(topic.name)}
+        return plan_drain(layout, self.from_broker, selected if self.topics else None, self.limit, protected)
 
 
 EMPTY_REASSIGNMENT_REQUEST: Final = ReassignmentRequest()

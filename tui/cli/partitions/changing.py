@@ -96,14 +96,14 @@ async def reassign(
     moves = wanted.explicit_moves(print_note)
     async with open_cluster(target, for_change=True) as cluster:
         snapshot = require_topics(await cluster.snapshot())
+        operator, placement = cluster.operator, None
         if moves is None:
-            moves = wanted.plan_moves(
-                snapshot, await fetch_reassignments(cluster.operator.admin, target.timeout_s)
-            )
+            placement = await wanted.plan(operator.admin, snapshot, target.timeout_s, operator.is_protected)
+            moves = {move.partition: move.after for move in placement.moves}
         if not moves and wanted.drained_broker is None:
             print_message("No reassignment is needed: the replicas are already assigned as requested.")
             return ExitCode.DONE
-        change = Reassign(moves, throttle, waits, wanted.drained_broker)
+        change = Reassign(moves, throttle, waits, wanted.drained_broker, placement=placement)
         try:
             if not is_real:
                 return await show_plan(

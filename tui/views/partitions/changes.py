@@ -9,17 +9,17 @@ from typing import TYPE_CHECKING
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui.adapters.changes.reassignments.partition_selection import RunningReassignments, electable_partitions
-from ktui.adapters.changes.reassignments.progress import fetch_reassignments
-from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL
+from ktui.adapters.changes.reassignments.partition_selection import electable_partitions
+from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL, ReassignmentRequest
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems.notes import safe_replication_factor
+from ktui.adapters.placement.model import PlacementPlan
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.dialogs.change_dialog import ChangeDialog
-from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
+from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted, size
@@ -70,13 +70,13 @@ async def move(app: DialogHost, chosen: Selection) -> None:
     async def finish(request: Reassign) -> Change:
         """Resolve the form's request into concrete partition reassignments."""
         moves = await asyncio.to_thread(request.wanted.explicit_moves, notes.append)
+        placement = None
         if moves is None:
-            moves = request.wanted.plan_moves(
-                app.state.newest, await run_on_feed(app.state.feed, _fetch_running_reassignments)
-            )
+            placement = await run_on_feed(app.state.feed, partial(_plan, request.wanted, app.state.newest))
+            moves = {move.partition: move.after for move in placement.moves}
         if notes:
             app.say(safe(notes.pop()))
-        return Reassign(moves, request.throttle, drained=request.wanted.drained_broker)
+        return Reassign(moves, request.throttle, drained=request.wanted.drained_broker, placement=placement)
 
     notes: list[str] = []
     offered = {"topics": ", ".join(map(safe, chosen.topics))}
@@ -127,5 +127,8 @@ def largest_movable_topic(snapshot: ClusterSnapshot, broker: int, *, is_full: bo
     return max(sizes, key=lambda entry: entry[1], default=None)
 
 
-async def _fetch_running_reassignments(cluster: LiveCluster) -> RunningReassignments:
-    return await fetch_reassignments(cluster.operator.admin, PREFETCH_TIMEOUT_S)
+async def _plan(
+    wanted: ReassignmentRequest, snapshot: ClusterSnapshot, cluster: LiveCluster
+) -> PlacementPlan:
+    operator = cluster.operator
+    return await wanted.plan(operator.admin, snapshot, operator.timeout_s, operator.is_protected)

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui.adapters.changes.reassignments.partition_selection import plan_broker_drain, plan_replication_factor
 from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.compat.planner import plan_broker_drain, plan_replication_factor
 from tests.tui.builders import broker, kraft, partition, topic
 
 RUNNING = {("orders", 0): Reassignment(replicas=(1, 2, 4, 3), adding=(4,), removing=(3,))}

@@ -1,24 +1,28 @@
-"""Pure functions that place replicas, to change the replication factor or to drain a broker.
+"""The released functions that place replicas by count. ktui itself plans with `ktui.adapters.placement`.
 
-A new replica goes to the rack that the partition uses least, and there to the broker with the fewest replicas.
-The lowest ID breaks ties. A large replica that leaves a broker goes instead to the broker with the fewest
-bytes, among those with enough disk space. Remaining replicas keep their order, so that no leader moves
-needlessly.
+They cannot delegate to that planner, because callers pass in and read back their own tallies of load and room.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from ktui.adapters.changes.reassignments.partition_selection import (
+    RunningReassignments,
+    TopicSelection,
+    selected_partitions,
+)
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.problems.storage import DISK_WARNING_RATIO
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.model import Replicas
 from ktui.aliases import method_aliases
 
-Replicas = tuple[int, ...]
 _LARGE_SHARE: Final = 0.01
 """The share of its broker's bytes from which a replica counts as large.
 
@@ -158,3 +162,63 @@ def _place_replica(brokers: CandidateBrokers, key: TopicPartition, replicas: Rep
         raise ConfigError(f"No broker is available for another replica of {key[0]}-{key[1]}.")
     brokers.load[best] += 1
     return best
+
+
+def plan_replication_factor(
+    snapshot: ClusterSnapshot, topics: TopicSelection, factor: int, running: RunningReassignments
+) -> Mapping[TopicPartition, Replicas]:
+    """Return the reassignments that give each selected partition this replication factor."""
+    return assign_replication_factor(
+        _with_target_replicas(selected_partitions(snapshot, topics), running),
+        factor,
+        candidate_brokers(snapshot),
+    )
+
+
+def plan_broker_drain(
+    snapshot: ClusterSnapshot, broker: int, topics: TopicSelection | None, running: RunningReassignments
+) -> Mapping[TopicPartition, Replicas]:
+    """Return the reassignments that move the selected topics (all, if None) off a broker.
+
+    Raises ConfigError if the broker does not exist.
+    """
+    if snapshot.broker(broker) is None:
+        raise ConfigError(f"Broker {broker} does not exist in this cluster.")
+    rows = _with_target_replicas(selected_partitions(snapshot, topics), running)
+    return assign_off_broker(rows, broker, candidate_brokers(snapshot), snapshot.sizes.replicas.get(broker))
+
+
+def _with_target_replicas(
+    rows: Iterable[tuple[TopicPartition, Partition]], running: RunningReassignments
+) -> Iterator[tuple[TopicPartition, Partition]]:
+    """Yield the partitions with the replicas that they will have once their running reassignments finish.
+
+    During a reassignment, Kafka reports the old and new replicas together.
+    """
+    for key, row in rows:
+        move = running.get(key)
+        if move is not None:
+            row = replace(row, replicas=tuple(b for b in row.replicas if b not in move.removing))
+        yield key, row
+
+
+def candidate_brokers(snapshot: ClusterSnapshot) -> CandidateBrokers:
+    """Return the brokers that are up, with their racks, replica counts, sizes and spare disk space."""
+    racks = {broker.id: broker.rack for broker in snapshot.brokers if broker.state is BrokerState.UP}
+    load = Counter({broker: share.replicas for broker, share in snapshot.shares.items()})
+    sizes = snapshot.sizes.by_broker
+    are_sizes_complete = all(broker in sizes or not load[broker] for broker in racks)
+    return CandidateBrokers(
+        racks, load, Counter(sizes if are_sizes_complete else {}), dict(_disk_headroom(snapshot))
+    )
+
+
+def _disk_headroom(snapshot: ClusterSnapshot) -> Iterator[tuple[int, float]]:
+    """Yield each broker with the bytes it can add before its disk reaches the warning threshold.
+
+    Brokers with several log directories are skipped, because those may share a volume and the broker chooses
+    among them.
+    """
+    for broker, disks in snapshot.sizes.directories.items():
+        if len(disks) == 1 and disks[0].total_bytes is not None and disks[0].usable_bytes is not None:
+            yield broker, disks[0].usable_bytes - (1 - DISK_WARNING_RATIO) * disks[0].total_bytes

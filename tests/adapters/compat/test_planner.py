@@ -4,13 +4,9 @@ from collections import Counter
 
 import pytest
 
-from ktui.adapters.changes.reassignments.planner import (
-    CandidateBrokers,
-    assign_off_broker,
-    assign_replication_factor,
-)
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.compat.planner import CandidateBrokers, assign_off_broker, assign_replication_factor
 
 RACKS = {1: "a", 2: "b", 3: "c", 4: "a", 5: "b", 6: "c"}
 

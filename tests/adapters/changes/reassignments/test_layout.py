@@ -1,0 +1,121 @@
+"""Reading the layout that the planner needs, and planning a request on it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import pytest
+
+from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.reassignments.layout import build_layout, read_layout
+from ktui.adapters.changes.reassignments.request import ReassignmentRequest
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.placement.model import Move, PartitionState, PlacementPlan
+from tests.adapters.changes.audit_lines import Make
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.placement.layouts import disk
+from tests.tui.builders import broker, kraft, partition, topic
+
+DISK = (disk(1_000, 100),)
+ORDERS = kraft([topic("orders", [partition(index, (1, 2), (1, 2)) for index in range(2)])])
+
+
+@pytest.fixture
+def little(admin: FakeAdmin) -> LittleCluster:
+    with_orders(admin)
+    return LittleCluster(admin)
+
+
+def test_a_partition_has_the_size_of_its_largest_in_sync_replica() -> None:
+    rows = [partition(0, (1, 2), (1, 2)), partition(1, (3, 2), (3,)), partition(2, (3,), (3,), leader=-1)]
+    reports = {1: LogDirs(DISK, {"t": {0: 5}}), 2: LogDirs(DISK, {"t": {0: 7, 1: 1}, "secret": {0: 30}})}
+    layout = build_layout(kraft([topic("t", rows)]), reports, {})
+    assert [(entry.size, entry.state) for entry in layout.partitions] == [
+        (7, PartitionState.HEALTHY),
+        (None, PartitionState.UNDER_REPLICATED),
+        (None, PartitionState.OFFLINE),
+    ]
+    assert [entry.stored_bytes for entry in layout.brokers] == [5, 38, None]
+    assert "1 topic that you are not authorized to describe" in layout.notes[0]
+
+
+def test_a_running_reassignment_counts_as_finished_and_claims_its_room() -> None:
+    snapshot = kraft([topic("t", [partition(0, (1, 4, 3), (1, 3))])], brokers=tuple(map(broker, range(1, 6))))
+    running = {("t", 0): Reassignment(adding=(4,), removing=(3,), replicas=(1, 4, 3))}
+    reports = {id_: LogDirs(DISK, {"t": {0: size}}) for id_, size in {1: 50, 3: 50, 4: 20}.items()}
+    layout = build_layout(snapshot, reports, running)
+    assert (layout.partitions[0].replicas, layout.partitions[0].state) == ((1, 4), PartitionState.REASSIGNING)
+    assert [(entry.arriving_bytes, entry.leaving_bytes) for entry in layout.brokers[2:4]] == [
+        (0, 50),
+        (30, 0),
+    ]
+    assert ReassignmentRequest(from_broker=3).plan_moves(snapshot, running) == {}
+    assert ReassignmentRequest(from_broker=1).plan_moves(snapshot, running) == {("t", 0): (2, 4)}
+
+
+async def test_a_future_replica_takes_room_twice(little: LittleCluster) -> None:
+    def directory(path: str, **replica: Any) -> Mapping[str, Any]:
+        return {
+            "log_dir": path,
+            "topics": [{"name": "orders", "partitions": [{"partition_index": 0, **replica}]}],
+        }
+
+    results = [directory("/a", partition_size=50), directory("/b", partition_size=20, is_future_key=True)]
+    little.admin.link.answer(ApiKey.DESCRIBE_LOG_DIRS, lambda request: {"results": results})
+    layout = await read_layout(little.admin, ORDERS, 5)
+    first = layout.brokers[0]
+    assert (first.stored_bytes, first.arriving_bytes, first.leaving_bytes) == (70, 30, 50)
+    assert (layout.partitions[0].size, layout.partitions[0].state) == (50, PartitionState.CHANGING_DIRECTORY)
+
+
+async def test_a_broker_that_does_not_respond_is_unknown(little: LittleCluster) -> None:
+    little.admin.dead = {2}
+    layout = await read_layout(little.admin, ORDERS, 5)
+    assert [entry.stored_bytes for entry in layout.brokers] == [0, None, 0]
+    assert layout.notes[0].startswith("Cannot read the sizes on broker 2: ")
+
+
+async def test_a_drain_is_planned_by_count_without_describe_on_cluster(little: LittleCluster) -> None:
+    for api in (ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_PARTITION_REASSIGNMENTS):
+        little.admin.link.answer(api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED})
+    plan = await ReassignmentRequest(from_broker=2).plan(little.admin, ORDERS, 5, lambda name: False)
+    assert [move.after for move in plan.moves] == [(1, 3), (1, 3)]
+    assert "Cannot read the sizes on brokers 1, 2 and 3: this requires Describe on Cluster." in plan.notes
+
+
+async def test_a_request_plans_only_the_selected_partitions(little: LittleCluster) -> None:
+    plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(
+        little.admin, ORDERS, 5, lambda name: False
+    )
+    assert [(move.partition, move.after) for move in plan.moves] == [(("orders", 1), (1, 2, 3))]
+    with pytest.raises(RequestError, match="Topic nobody does not exist"):
+        await ReassignmentRequest(("nobody",), factor=3).plan(little.admin, ORDERS, 5, lambda name: False)
+
+
+def test_the_limit_applies_only_where_ktui_chooses_the_brokers() -> None:
+    values = {"topics": (), "throttle": None, "limit": 0.9}
+    assert ReassignOperation().build_change({**values, "how": ("from_broker", 1)}).wanted.limit == 0.9
+    with pytest.raises(ConfigError, match="--limit requires --from-broker or --replication-factor"):
+        ReassignOperation().build_change({**values, "how": ("moves", ("orders:0=1",))})
+
+
+async def test_the_planners_notes_are_shown_and_its_directories_named_first(
+    little: LittleCluster, operator_of: Make
+) -> None:
+    link, operator = little.admin.link, operator_of()
+    link.answer(ApiKey.ALTER_REPLICA_LOG_DIRS, lambda request: {"results": []})
+    placement = PlacementPlan((Move(("orders", 0), (1, 2), (1, 3), 5, {3: "/b"}),), (), notes=("A note.",))
+    plan = await operator.plan(Reassign({("orders", 0): (1, 3)}, placement=placement))
+    assert "A note." in plan.warnings
+    await operator.apply(plan, typed="yes")
+    assert [api for api, _ in link.changes] == [
+        ApiKey.ALTER_REPLICA_LOG_DIRS,
+        ApiKey.ALTER_PARTITION_REASSIGNMENTS,
+    ]
+    assert link.changes[0][1].dirs[0].path == "/b"

@@ -1,0 +1,140 @@
+"""Draining a broker and changing the replication factor."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import pytest
+
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.model import ClusterLayout, PartitionState, PlacementPlan, Replicas
+from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
+from tests.adapters.placement.layouts import after_bytes, build, disk, parse, with_broker, with_partition
+
+OFF_3 = parse("8@1,3 6@2,3 4@3,4 2@1,2 5@1,4", 4)
+CORDONED = (disk(1_000, 0, is_cordoned=True),)
+
+
+def afters(plan: PlacementPlan) -> list[Replicas]:
+    return [move.after for move in plan.moves]
+
+
+def received(plan: PlacementPlan) -> Counter[int]:
+    return Counter(broker for move in plan.moves for broker in move.added)
+
+
+def unreadable(layout: ClusterLayout, *brokers: int) -> ClusterLayout:
+    for broker in brokers:
+        layout = with_broker(layout, broker, directories=(), stored_bytes=None)
+    return layout
+
+
+def test_a_drain_makes_one_more_move_to_avoid_a_fuller_broker() -> None:
+    plan = plan_drain(OFF_3, 3)
+    assert (after_bytes(plan), plan.moved_bytes, len(plan.moves)) == ([17, 16, 0, 17], 20, 4)
+    assert plan.notes == ("The plan also moves 1 partition between other brokers, to keep their disks even.",)
+
+
+def test_a_drain_leaves_protected_and_unselected_partitions_alone() -> None:
+    assert plan_drain(OFF_3, 3, excluded_topics={"t"}).moved_bytes == 18
+    assert [move.partition for move in plan_drain(OFF_3, 3, {("t", 1)}).moves] == [("t", 1)]
+
+
+def test_a_drain_does_not_balance_the_cluster() -> None:
+    assert afters(plan_drain(parse("100@1 " + "5@2 " * 40, 3), 1)) == [(3,)]
+
+
+def test_a_cordoned_broker_receives_nothing() -> None:
+    layout = with_broker(parse("10@1 10@1 50@2", 3), 3, directories=CORDONED)
+    assert afters(plan_drain(layout, 1)) == [(2,), (2,)]
+    assert afters(plan_replication_factor(layout, 2)) == [(1, 2), (1, 2), (2, 1)]
+    with pytest.raises(ConfigError, match="remaining brokers are cordoned or offline"):
+        plan_replication_factor(layout, 3)
+
+
+def test_many_small_replicas_respect_the_limit() -> None:
+    layout = build([(1, (1,))] * 500 + [(100, (3,))], {1: 1_000, 2: 1_000, 3: 1_000})
+    layout = with_broker(layout, 2, directories=(disk(1_000, 800),))
+    assert received(plan_drain(layout, 1)) == {2: 50, 3: 450}
+
+
+def test_a_drain_without_room_is_refused_until_the_limit_is_raised() -> None:
+    layout = parse("40@1 50@2", 2, 100)
+    with pytest.raises(ConfigError, match=r"t-0: it would take broker 2 above the disk limit of 85%\. Raise"):
+        plan_drain(layout, 1)
+    assert afters(plan_drain(layout, 1, limit=0.9)) == [(2,)]
+
+
+def test_a_full_disk_is_no_reason_to_give_up_rack_spread() -> None:
+    layout = parse("40@1,3 50@2", 4, 100, racks="aabb")
+    with pytest.raises(ConfigError, match="any other broker would reduce its rack spread"):
+        plan_drain(layout, 1)
+
+
+def test_draining_the_last_broker_of_a_rack_says_that_the_spread_gets_worse() -> None:
+    plan = plan_drain(parse("10@1,2", 3, racks="abb"), 1)
+    assert afters(plan) == [(3, 2)]
+    assert "The rack spread of 1 partition gets worse" in plan.notes[0]
+
+
+def test_empty_replicas_are_spread_by_count() -> None:
+    assert received(plan_drain(parse("0@1 " * 10 + "500@2 1@3", 3), 1)) == {2: 5, 3: 5}
+
+
+def test_without_sizes_replicas_are_spread_by_count() -> None:
+    layout = unreadable(parse("0@1 0@1 0@1 0@2", 3), 1, 2, 3)
+    for index in range(4):
+        layout = with_partition(layout, index, size=None)
+    plan = plan_drain(layout, 1)
+    assert (received(plan), plan.brokers) == ({2: 1, 3: 2}, ())
+    assert "The size of 3 partitions is unknown" in plan.notes[0]
+    assert plan.notes[1] == "The plan cannot check disk space or cordons on brokers 2 and 3."
+
+
+def test_a_broker_of_unknown_size_is_not_taken_for_empty() -> None:
+    assert afters(plan_drain(unreadable(parse("10@1 500@2", 3), 3), 1)) == [(2,)]
+
+
+def test_a_dead_broker_is_drained_by_the_sizes_of_the_other_replicas() -> None:
+    layout = with_broker(parse("50@1,2 9@1 100@3", 4), 1, is_up=False, directories=(), stored_bytes=None)
+    plan = plan_drain(with_partition(layout, 1, size=None, state=PartitionState.OFFLINE), 1)
+    assert afters(plan)[0] == (4, 2)
+    assert "Reassigning 1 partition cannot finish while there is no leader to copy from." in plan.notes
+
+
+def test_racks_on_only_some_brokers_are_stated() -> None:
+    plan = plan_drain(with_broker(parse("10@1", 3), 1, rack="a"), 1)
+    assert "broker.rack is not set on brokers 2 and 3" in plan.notes[0]
+
+
+def test_too_few_brokers() -> None:
+    with pytest.raises(ConfigError, match="t needs 2 replicas, but only 1 broker remains without broker 1"):
+        plan_drain(parse("1@1,2", 2), 1)
+    with pytest.raises(ConfigError, match="Broker 7 does not exist"):
+        plan_drain(OFF_3, 7)
+    for factor in (0, 5):
+        with pytest.raises(ConfigError, match=r"the number of brokers that are up \(4\)"):
+            plan_replication_factor(OFF_3, factor)
+
+
+def test_new_replicas_go_to_other_racks_and_three_over_two_racks_is_no_error() -> None:
+    assert afters(plan_replication_factor(parse("5@1 9@3,4", 4, racks="aabb"), 2)) == [(1, 3)]
+    (after,) = afters(plan_replication_factor(parse("5@1", 4, racks="aabb"), 3))
+    assert (after[0], sorted(Counter("aabb"[broker - 1] for broker in after).values())) == (1, [1, 2])
+
+
+@pytest.mark.parametrize(
+    ("isr", "is_up", "factor", "left"),
+    [
+        ((1, 2, 3), True, 2, (1, 3)),
+        ((1, 2, 3), True, 1, (1,)),
+        ((1, 2), True, 2, (1, 2)),
+        ((1, 2, 3), False, 2, (2, 3)),
+        ((1,), False, 1, (1,)),
+    ],
+    ids=["crowded rack", "leader stays", "out of sync", "dead leader", "last in sync"],
+)
+def test_the_replica_to_remove(isr: Replicas, is_up: bool, factor: int, left: Replicas) -> None:
+    layout = with_broker(with_partition(parse("5@1,2,3", 3, racks="aab"), 0, isr=isr), 1, is_up=is_up)
+    plan = plan_replication_factor(layout, factor)
+    assert (afters(plan), plan.moved_bytes) == ([left], 0)
