@@ -11,6 +11,7 @@ import pytest
 
 from ktui.adapters.changes.groups.reset_change import parse_topic_selection
 from ktui.adapters.changes.quotas.quota_fields import QUOTA_FIELDS
+from ktui.adapters.changes.reassignments.balance_request import GOAL_FIELDS
 from ktui.adapters.changes.reassignments.request import parse_assignments, parse_partitions
 from ktui.adapters.changes.topic_spec import parse_assignment, parse_configs, to_broker_value
 from ktui.adapters.common.addresses import Address, parse_addresses
@@ -67,6 +68,11 @@ def percentage(chance: Chance) -> tuple[str, object]:
     return spaced(chance, text, chance.choice(("", "%"))), float(value)
 
 
+def disk_usage(chance: Chance) -> tuple[str, object]:
+    percent = chance.randint(1, 100)
+    return spaced(chance, str(percent), chance.choice(("", "%"))), percent / 100
+
+
 def addresses(chance: Chance) -> tuple[str, object]:
     scheme = chance.choice(("", "PLAINTEXT://", "sasl_ssl://", "\N{ZERO WIDTH NO-BREAK SPACE}"))
     between = chance.choice((",", ";", " ", ", ", ",\n", "\r\n"))
@@ -96,6 +102,7 @@ READERS: Final[dict[str, tuple[Callable[[str], object], Callable[[Chance], tuple
     "durations": (parse_duration_ms, duration),
     "sizes": (parse_size_bytes, size),
     "limits in percent": (lambda text: parse_field_value(REQUESTS, text, FieldTimeContext(lambda: 0)), percentage),
+    "disk usage": (lambda text: parse_field_value(GOAL_FIELDS[0], text, FieldTimeContext(lambda: 0)), disk_usage),
     "limits of bytes": (lambda text: parse_field_value(PRODUCER, text, FieldTimeContext(lambda: 0)), size),
     "addresses": (lambda text: parse_addresses(text, "-b"), addresses),
     "ensembles": (lambda text: parse_ensemble(text, "-z"), ensemble),

@@ -46,7 +46,9 @@ from ktui.adapters.common.errors import (
 from ktui.frozen import frozen
 
 _DELETED_TOPICS_DIRECTORY: Final = "deleted-topics"
-_DECIDED_BY_PLAN: Final = frozenset({GuardName.PERMISSION, GuardName.UPGRADE_BLOCKER})
+_DECIDED_BY_PLAN: Final = frozenset(
+    {GuardName.PERMISSION, GuardName.UPGRADE_BLOCKER, GuardName.UNFINISHED_BALANCE}
+)
 
 
 @frozen

@@ -33,6 +33,7 @@ class GuardName(StrEnum):
     PROTECTED = "protected"
     PERMISSION = "no-permission"
     UPGRADE_BLOCKER = "upgrade-blocker"
+    UNFINISHED_BALANCE = "unfinished-balance"
     NAME = "name-not-confirmed"
     NOT_HANGING = "not-hanging"
     SAVE = "definition-not-saved"

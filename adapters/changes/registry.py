@@ -10,6 +10,8 @@ from ktui.adapters.changes.operations.abort_transaction import AbortTransactionO
 from ktui.adapters.changes.operations.add_partitions import AddPartitionsOperation
 from ktui.adapters.changes.operations.alter_config import AlterConfigOperation
 from ktui.adapters.changes.operations.alter_configs import AlterConfigsOperation
+from ktui.adapters.changes.operations.balance import BalanceDisksOperation
+from ktui.adapters.changes.operations.cancel_balance import CancelBalanceOperation
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignmentOperation
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottleOperation
 from ktui.adapters.changes.operations.create_acls import CreateAclsOperation
@@ -38,6 +40,7 @@ from ktui.adapters.changes.operations.register_schema import RegisterSchemaOpera
 from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsetsOperation
 from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
 from ktui.adapters.changes.operations.restart_connector import RestartConnectorOperation
+from ktui.adapters.changes.operations.resume_balance import ResumeBalanceOperation
 from ktui.adapters.changes.operations.resume_connector import ResumeConnectorOperation
 from ktui.adapters.changes.operations.send_back import SendBackOperation
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
@@ -63,6 +66,9 @@ OPERATIONS: Final[tuple[Operation[Any], ...]] = (
     ReassignOperation(),
     CancelReassignmentOperation(),
     ClearThrottleOperation(),
+    BalanceDisksOperation(),
+    ResumeBalanceOperation(),
+    CancelBalanceOperation(),
     UnregisterBrokerOperation(),
     SetLogLevelOperation(),
     FinalizeUpgradeOperation(),

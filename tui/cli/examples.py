@@ -109,6 +109,14 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "# Preview assigning partition 0 to brokers 1, 2 and 3",
         "ktui partition reassign --assignment orders:0=1:2:3 -p dev",
     ),
+    "partition balance": (
+        "# Preview evening out the disks, for example after adding a broker",
+        "ktui partition balance -p prod",
+        "# Move as little as possible until no disk is more than 75% full",
+        "ktui partition balance --below 75 --throttle 20M --execute -p dev",
+        "# Continue after ktui was stopped",
+        "ktui partition balance --resume -p dev",
+    ),
     "partition reassignments": (
         "ktui partition reassignments -p prod",
         "ktui partition reassignments --clear-throttle -p dev",

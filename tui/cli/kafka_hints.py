@@ -16,7 +16,7 @@ _PARTITION_LIST: Final = "List the partitions as arguments, e.g. orders:0,3."
 _RELATIVE_TIME: Final = "Use --to-time with a duration, e.g. --to-time 2h."
 _REASSIGNMENT_PLAN: Final = (
     "Use --from-broker, or --topic with --replication-factor, to generate a plan. Use --assignment to choose the "
-    "brokers."
+    "brokers, or 'ktui partition balance' to even out their disks."
 )
 _SHOW_REASSIGNMENTS: Final = "Use 'ktui partition reassignments' to see the running reassignments."
 

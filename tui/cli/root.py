@@ -49,7 +49,7 @@ _SECTIONS: Final = {
     "Manage": {
         "topic": ("topics.commands", "List, describe, create, alter and delete topics"),
         "group": ("groups.commands", "Inspect consumer groups, diagnose lag and reset offsets"),
-        "partition": ("partitions.commands", "Reassign partitions and elect leaders"),
+        "partition": ("partitions.commands", "Reassign partitions, balance disks and elect leaders"),
         "transaction": ("transactions.commands", "Find and abort hanging transactions, and fence producers"),
         "broker": ("brokers.commands", "Check if brokers are safe to stop, and set log levels"),
         "upgrade": ("upgrades.commands", "Check a migration to KRaft or an upgrade, and finalize features"),

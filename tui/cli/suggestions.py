@@ -18,7 +18,7 @@ _NAME_SIMILARITY: Final = 0.75
 
 GUARD_OPTIONS: Final = frozenset({
     "--allow-writes", "--allow-remote", "--execute", "--confirm", "--permanent", "--delete", "--retry-zookeeper",
-    "--no-transactions", "--resend", "--unclean", "--live-log",
+    "--no-transactions", "--resend", "--unclean", "--live-log", "--resume", "--cancel",
 })  # fmt: skip
 """Options that lift a safeguard. They are never suggested: `--no-writes` looks a lot like `--allow-writes`."""
 
@@ -26,7 +26,7 @@ _TOP_LEVEL: Final = {
     "consume": "tail", "consumer": "tail", "search": "tail", "cat": "tail", "health": "status",
     "cluster": "status", "lag": "group list --lag", "consumer-group": "group", "consumer-groups": "group",
     "reassign": "partition reassign", "metrics": "watch", "version": "--version",
-    "txn": "transaction",
+    "txn": "transaction", "balance": "partition balance", "rebalance": "partition balance",
 }  # fmt: skip
 _SYNONYMS: Final = (
     ("list", "ls"),

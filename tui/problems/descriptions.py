@@ -260,7 +260,7 @@ def next_step(problem: Problem) -> NextStep:
         case SuggestedAction.START:
             return NextStep(f"start {_component_to_start(problem)}")
         case SuggestedAction.FREE_SPACE:
-            return NextStep("grow disk or reassign")
+            return NextStep("balance disks", "balance")
         case SuggestedAction.RENEW:
             return NextStep("renew certificate")
         case SuggestedAction.WAIT:
@@ -335,6 +335,8 @@ def join_with_conjunction(names: Sequence[str], last: str) -> str:
 
 def shell_step(problem: Problem) -> str:
     """Return the next step for CLI and JSON output: a ktui command if one applies, or else a description."""
+    if problem.next is SuggestedAction.FREE_SPACE:
+        return "ktui partition balance, or grow the disk"
     arguments = _cli_arguments(problem)
     return join_ktui_args(arguments) if arguments else next_step(problem).words
 

@@ -67,7 +67,15 @@ RESOURCE_TYPE: Final = ResourceType(
                 keywords="reassign partitions, replication factor, rf, increase replication factor, add replicas, "
                 "move partitions, rebalance partitions, drain, drain broker, evacuate broker, decommission, "
                 "decommission broker, migrate partitions, decrease replication factor, move replicas, "
-                "rack-aware placement, throttle reassignment, balance disks, scale out, scale down"),
+                "rack-aware placement, throttle reassignment, scale down"),
+        Command("balance", "Z", "balance disks", "even out disk usage, or fill a new broker", HelpGroup.CHANGING,
+                words=("balance",), operation="balance-disks", opens="views.balance.changes.balance", is_local=True,
+                yields_key=True, accepts_marks=True, where=CommandLocation("brokers"),
+                keywords="balance disks, rebalance disks, rebalance cluster, balance brokers, uneven disks, "
+                "new broker, empty broker, add broker, scale out, expand cluster, cruise control, resume balance"),
+        Command("cancel-balance", "", "cancel balance", "give up a running or unfinished balance", HelpGroup.CHANGING,
+                words=("cancel-balance",), operation="cancel-balance", opens="views.balance.changes.cancel",
+                is_local=True, where=CommandLocation("moves"), keywords="stop balance, abort balance"),
         Command("cancel-move", "X", "cancel", "cancel the selected reassignments", HelpGroup.CHANGING,
                 words=("cancel-reassignment",), operation="cancel-reassignment", is_local=True, needs_selection=True,
                 where=CommandLocation("moves", "Select a reassignment"), keywords="abort reassignment, "

@@ -4,11 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from ktui.adapters.changes.reassignments.batched.journal import HOW_TO_CONTINUE
 from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.widgets.text.cells import Line, TextRun
 
 
 def with_console_keys(lines: tuple[Line, ...], key: Callable[[str], str]) -> tuple[Line, ...]:
     """Replace an outcome's advice to run a shell command with the key that does the same in the console."""
-    command, keys = f"run: {CLEAR_THROTTLE_COMMAND}", f"press {key('clear-throttle')} in :reassignments."
-    return tuple(tuple(TextRun(run.text.replace(command, keys), run.tone) for run in runs) for runs in lines)
+    replacements = {
+        f"run: {CLEAR_THROTTLE_COMMAND}": f"press {key('clear-throttle')} in :reassignments.",
+        HOW_TO_CONTINUE: "To continue, run :balance. To give up and remove the throttle, run :cancel-balance.",
+    }
+
+    def rewrite(text: str) -> str:
+        for shell_advice, console_advice in replacements.items():
+            text = text.replace(shell_advice, console_advice)
+        return text
+
+    return tuple(tuple(TextRun(rewrite(run.text), run.tone) for run in runs) for runs in lines)

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass, replace
+from pathlib import Path
+from uuid import uuid4
 
+from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dead_letters.selection import SendBack
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
@@ -12,6 +15,8 @@ from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import AlterConfigs
+from ktui.adapters.changes.operations.balance import BalanceDisks
+from ktui.adapters.changes.operations.cancel_balance import CancelBalance
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.create_acls import CreateAcls
@@ -37,6 +42,7 @@ from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.register_schema import RegisterSchema
 from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsets
 from ktui.adapters.changes.operations.restart_connector import RestartConnector
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance
 from ktui.adapters.changes.operations.resume_connector import ResumeConnector
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
 from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
@@ -45,11 +51,14 @@ from ktui.adapters.changes.operations.set_quota import SetQuota
 from ktui.adapters.changes.operations.set_user import SetUser
 from ktui.adapters.changes.operations.stop_connector import StopConnector
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal, MoveState
+from ktui.adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.offsets import parse_offsets
+from ktui.adapters.placement.model import Move, PlacementPlan
 from ktui.adapters.records.writing.new_records import NewRecord
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.fake_registry import FakeRegistry
@@ -140,6 +149,30 @@ def _connector(state: str | None) -> Callable[[FakeAdmin], None]:
     return prepare
 
 
+MOVES = (Move(("orders", 0), (1, 2), (2, 3), 1_000),)
+JOURNAL = MoveJournal.create(Path(), "cluster-a", MOVES, BatchSettings(5_000_000))
+"""A run that is saved when it is first opened. Each example that uses it resets it to a directory of its own."""
+
+
+def _balanceable(admin: FakeAdmin) -> None:
+    with_orders(admin)
+    LittleCluster(admin, disk_bytes=1_000_000)
+
+
+def _unfinished_balance(admin: FakeAdmin) -> None:
+    _balanceable(admin)
+    directory = default_state_folder() / uuid4().hex
+    vars(JOURNAL).update(vars(MoveJournal.create(directory, admin.cluster_id, MOVES, JOURNAL.settings)))
+
+
+def _started_balance(admin: FakeAdmin) -> None:
+    _unfinished_balance(admin)
+    LittleCluster(admin).moving = {("orders", 0): ((3,), (1,))}
+    JOURNAL.set_state(("orders", 0), MoveState.RUNNING)
+    JOURNAL.path.parent.mkdir(parents=True)
+    JOURNAL.path.write_bytes(encode_journal(JOURNAL, encode_moves(MOVES)))
+
+
 @dataclass(frozen=True)
 class Example:
     """A change that every guard lets pass, and the cluster that it fits to."""
@@ -183,6 +216,9 @@ EXAMPLES: dict[str, Example] = {
     "cancel-reassignment": Example(
         CancelReassignment({"orders": (0,)}), _moving, CancelReassignment({INTERNAL: (0,)})
     ),
+    "balance-disks": Example(BalanceDisks(placement=PlacementPlan(MOVES, ())), _balanceable),
+    "resume-balance": Example(ResumeBalance(journal=JOURNAL), _unfinished_balance),
+    "cancel-balance": Example(CancelBalance(JOURNAL), _started_balance),
     "clear-throttle": Example(ClearThrottle(), _throttled),
     "reset-offsets": Example(ResetOffsets("billing", ResetTarget.EARLIEST), _groups),
     "delete-group": Example(DeleteGroup("billing"), _groups),

@@ -6,9 +6,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import Any
+from uuid import UUID
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.config_values import ConfigResourceType
+from ktui.adapters.client.types import TopicDescription
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 Values = dict[str, str]
@@ -45,6 +47,9 @@ class LittleCluster:
     """The same of deleted topics, whose directories are still there."""
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
     """Code and words that a request is answered with, and does nothing."""
+
+    disk_bytes: int = -1
+    """The size of each broker's empty disk, or -1 if the brokers do not report it."""
 
     refusing: dict[str, int] = field(default_factory=dict)
     """By topic: the code that a change of its settings alone is answered with."""
@@ -253,10 +258,29 @@ class LittleCluster:
         return {"brokers": brokers, "cluster_id": "cluster-a"}
 
     def _metadata(self, request: Any) -> Mapping[str, Any]:
-        """The errors alone."""
+        """Return only the errors of named topics, or else the brokers and all topics."""
+        if request.topics is None:
+            brokers = [{"node_id": id_, "host": "h", "port": 1} for id_ in self.admin.brokers]
+            return {
+                "brokers": brokers,
+                "topics": [self._listed(topic) for topic in self.admin.topics.values()],
+            }
         codes = dict.fromkeys(self.admin.topics, 0) | dict.fromkeys(self.hidden, 29)
         names = [topic.name for topic in request.topics]
         return {"topics": [{"name": name, "error_code": codes.get(name, 3)} for name in names]}
+
+    @staticmethod
+    def _listed(topic: TopicDescription) -> Mapping[str, Any]:
+        rows = [
+            {
+                "partition_index": row.index,
+                "leader_id": row.leader,
+                "replica_nodes": row.replicas,
+                "isr_nodes": row.isr,
+            }
+            for row in topic.partitions
+        ]
+        return {"name": topic.name, "topic_id": topic.id and UUID(bytes=topic.id), "partitions": rows}
 
     def _describe_log_dirs(self, request: Any) -> Mapping[str, Any]:
         del request
@@ -266,7 +290,8 @@ class LittleCluster:
             {"name": name, "partitions": [{"partition_index": index} for index in range(count)]}
             for name, count in counts.items()
         ]
-        return {"results": [{"log_dir": "/data", "topics": topics}]}
+        volume = {"total_bytes": self.disk_bytes, "usable_bytes": self.disk_bytes}
+        return {"results": [{"log_dir": "/data", "topics": topics, **volume}]}
 
 
 @dataclass

@@ -23,8 +23,10 @@ if TYPE_CHECKING:
 
 CONFIRMED: Final = "confirmed"
 _VALIDATE_ONLY: Final = "validate_only"
-_PREFERRED_FLAGS: Final = {"--move": "--assignment", "--limit": "--quota"}
-"""Flags in Kafka's terms for options that were released under other names. Both work, and the help lists these first.
+_PREFERRED_FLAGS: Final = {("moves", "--move"): "--assignment", ("keys", "--limit"): "--quota"}
+"""Flags in Kafka's terms for options that were released under other names, by field name and released flag.
+
+Both work, and the help lists these first.
 """
 _SECRET_SOURCES: Final = {
     "file": ("FILE", "from this file, which must be readable only by you"),
@@ -148,7 +150,7 @@ def _generate_parameters(field: Field) -> Iterator[click.Parameter]:
 
 def _option_flags(field: Field) -> tuple[str, ...]:
     """Return the flags of the field's option, with the preferred flag first."""
-    preferred = _PREFERRED_FLAGS.get(field.option)
+    preferred = _PREFERRED_FLAGS.get((field.name, field.option))
     return (field.option,) if preferred is None else (preferred, field.option)
 
 
@@ -222,7 +224,7 @@ def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) ->
 def _display_name(field: AnyField) -> str:
     """Return the name that error messages use for a field: its flag, metavar or label."""
     flag = getattr(field, "option", "")
-    return _PREFERRED_FLAGS.get(flag, flag) or getattr(field, "metavar", "") or field.label
+    return _PREFERRED_FLAGS.get((field.name, flag), flag) or getattr(field, "metavar", "") or field.label
 
 
 def _exactly_one_message(alternatives: tuple[Field, ...]) -> str:

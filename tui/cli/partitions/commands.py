@@ -1,4 +1,4 @@
-"""The `ktui partition` commands, which elect leaders and start, monitor and cancel reassignments."""
+"""The `ktui partition` commands, which elect leaders, balance disks, and start, monitor and cancel reassignments."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ktui.tui.cli.repeated_options import StrictCommand
 
 @click.group(cls=CommandGroup)
 def partition() -> None:
-    """Reassign partitions and elect leaders."""
+    """Reassign partitions, balance disks and elect leaders."""
 
 
 elect = ChangeCommand(
@@ -66,6 +66,34 @@ reassign = ChangeCommand(
     ),
 )
 partition.add_command(reassign)
+balance = ChangeCommand(
+    "balance",
+    "balance-disks",
+    """Balance disk usage across brokers, or fill a new broker.
+
+    The plan moves as few bytes as possible, keeps the rack spread, and draws each disk before, at its peak and after.
+    This is a dry run unless you add --execute.
+
+    The moves run throttled and a few at a time, so keep ktui running. If it stops, continue with --resume.
+    """,
+    runs="partitions.balance.handle_balance",
+    besides=(
+        click.Option(
+            ["--execute", "is_real"], is_flag=True, help="Start the balance instead of only showing the plan."
+        ),
+        click.Option(["--resume"], is_flag=True, help="Continue the unfinished balance of this cluster."),
+        click.Option(
+            ["--cancel"], is_flag=True, help="Give up the unfinished balance and remove its throttle."
+        ),
+        click.Option(
+            ["--save-plan", "plan_file"],
+            metavar="FILE",
+            help="Write the moves to a file in the kafka-reassign-partitions format.",
+        ),
+        click.Option(["--json", "as_json"], is_flag=True, help="Print the plan as JSON."),
+    ),
+)
+partition.add_command(balance)
 
 
 class _ReassignmentsCommand(StrictCommand):

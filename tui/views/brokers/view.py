@@ -17,6 +17,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.views.balance.banner import BalanceBanner
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.brokers.details import BrokerDetails
 from ktui.tui.views.detailed_table import DetailedTableView
@@ -46,6 +47,7 @@ class BrokersView(DetailedTableView):
             ("open", "show the broker's partitions, largest first"),
             ("describe", "show the broker's configs and log directories"),
             ("history", "show the broker's events"),
+            ("balance", "even out the disks; marked brokers receive the replicas"),
             ("log-levels", "show and set the broker's log levels"),
         ),
     )
@@ -53,6 +55,7 @@ class BrokersView(DetailedTableView):
         "open": "partitions",
         "may-stop": "safe to stop?",
         "move": "reassign",
+        "balance": "balance",
         "elect": "elect leaders",
         "edit-config": "config",
         "log-levels": "log levels",
@@ -69,6 +72,7 @@ class BrokersView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._controllers = LinesPanel(classes="footnote")
+        self._balance = BalanceBanner(state)
         self._details: BrokerDetails | None = None
         self._order: Sequence[int] = ()
         self._ordered_by: tuple[str, bool] | None = None
@@ -83,7 +87,7 @@ class BrokersView(DetailedTableView):
         super().show_location(place)
 
     def content(self) -> Sequence[Widget]:
-        return (self.table, self.detail_panel, self._controllers)
+        return (self._balance, self.table, self.detail_panel, self._controllers)
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected broker incrementally."""
@@ -144,7 +148,8 @@ class BrokersView(DetailedTableView):
         self._unhealthy = unhealthy
 
     def update_view(self) -> None:
-        """Refresh the controller summary and the table."""
+        """Refresh the status of a balance, the controller summary and the table."""
+        self._balance.update_status()
         line = brokers.controllers_line(self.state.snapshot)
         self._controllers.display = bool(line)
         self._controllers.show((line,) if line else ())
@@ -157,8 +162,10 @@ class BrokersView(DetailedTableView):
         return "No brokers found yet."
 
     def offered_commands(self) -> frozenset[str]:
-        """Return the table commands and leader election, plus the commands for the selected broker."""
-        offered = super().offered_commands() | {"elect"}
+        """Return the commands for the table and the whole cluster, plus the commands for the selected broker."""
+        offered = super().offered_commands() | {"elect", "balance"}
+        if self._balance.has_balance:
+            offered |= {"cancel-balance"}
         if isinstance(self.table.cursor_key, int):
             offered |= {"open", "describe", "edit-config", "move"}
         return offered

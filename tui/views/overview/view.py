@@ -10,6 +10,7 @@ from textual.widget import Widget
 
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.groups.snapshot import GroupInterest
+from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
@@ -233,6 +234,7 @@ class OverviewView(View):
                 *schemas,
                 *offline_commands(self.state.snapshot),
                 *self._suggested_commands(),
+                *(("balance",) if any(self.state.problems.of(ProblemKind.DISK_FULL)) else ()),
             }
         ) | troubleshooting_commands(self.current_selection().thing)
 

@@ -26,6 +26,7 @@ MAX_CAUSED_PROBLEMS: Final = 12
 """The maximum number of problems that are listed as caused by the selected one."""
 _NO_ELECTIONS: Final = (ProblemKind.CLUSTER_UNREACHABLE, ProblemKind.NO_CONTROLLER)
 _INDENT: Final = TextRun("   ")
+_OTHER_REMEDIES: Final = (TextRun("Or grow the disk. Never delete files from a log directory.", Tone.MUTED),)
 
 
 def problem_heading(problem: Problem, snapshot: ClusterSnapshot, now: float, width: int) -> Line:
@@ -69,6 +70,8 @@ def detail_lines(
             yield (_INDENT, *line)
     yield ()
     yield from _wrap_and_indent(next_step_line(problem, snapshot, key, text_width), text_width)
+    if problem.kind is ProblemKind.DISK_FULL:
+        yield from _wrap_and_indent(_OTHER_REMEDIES, text_width)
     if offers_unclean_election(problem, snapshot) and (elect := key("elect-unclean")):
         last_resort = (
             TextRun("Last resort: press ", Tone.MUTED),

@@ -84,6 +84,7 @@ class ProblemsView(DetailedTableView):
         "open": "open",
         "why-here": "diagnose",
         "restart-connector": "restart",
+        "balance": "balance disks",
         "elect-unclean": "unclean election",
         "abort-transaction": "abort",
         "fence-producer": "fence",

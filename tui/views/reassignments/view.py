@@ -6,6 +6,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual import on
+from textual.widget import Widget
 
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus, fetch_throttle_status
@@ -15,6 +16,7 @@ from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.balance.banner import BalanceBanner
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.periodic_reader import PeriodicReader
@@ -50,6 +52,7 @@ class ReassignmentsView(TableView):
         (
             ("cancel-move", "cancel a reassignment"),
             ("clear-throttle", "remove a leftover replication throttle"),
+            ("balance", "balance disks, or resume an unfinished balance"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -64,10 +67,14 @@ class ReassignmentsView(TableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
+        self._balance = BalanceBanner(state)
         self._copy_rates = rows.CopyRateTracker()
         self._reader: PeriodicReader[ReassignmentStatus] = PeriodicReader(
             state, self, self._handle_poll_result, _fetch_status, period_s=PERIOD_S
         )
+
+    def content(self) -> Sequence[Widget]:
+        return (self._balance, self.table)
 
     def show_location(self, place: Location) -> None:
         """Show the screen and refresh its data immediately."""
@@ -76,6 +83,7 @@ class ReassignmentsView(TableView):
 
     def update_view(self) -> None:
         self._reader.refresh_if_due()
+        self._balance.update_status()
         super().update_view()
 
     def _handle_poll_result(self) -> None:
@@ -130,7 +138,9 @@ class ReassignmentsView(TableView):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the selected row and the current throttles."""
-        offered = super().offered_commands() | {"move"}
+        offered = super().offered_commands() | {"move", "balance"}
+        if self._balance.has_balance:
+            offered |= {"cancel-balance"}
         if self.table.cursor_key is not None:
             offered |= {"open", "cancel-move"}
         if self._throttles is not None and self._throttles.is_on:

@@ -111,6 +111,11 @@ class MoveJournal:
             path, cluster_id, os.urandom(8).hex(), time.time(), tuple(moves), settings, rollback, is_new=True
         )
 
+    @property
+    def state_folder(self) -> Path:
+        """Return the state directory in which `find_journal` finds this run."""
+        return self.path.parents[1]
+
     def state_of(self, partition: TopicPartition) -> MoveState:
         """Return the stage that a partition's move has reached."""
         if partition in self.done:

@@ -107,7 +107,7 @@ class ProgressMeter:
         gained = first.missing - last.missing
         if self._unknown or gained <= 0 or self.stall_warning():
             return f"{rate}, time left unknown"
-        return f"{rate}, about {_format_time(last.missing * span_s / gained)} left"
+        return f"{rate}, about {format_estimate(last.missing * span_s / gained)} left"
 
     def stall_warning(self) -> str | None:
         """Return a warning if the moves to some broker are not catching up, and the throttle explains that."""
@@ -162,7 +162,7 @@ class ProgressMeter:
         self._unknown -= old is None
 
 
-def _format_time(seconds: float) -> str:
+def format_estimate(seconds: float) -> str:
     """Format an estimate, such as `40 s`, `3 min` or `2 h 5 min`."""
     if seconds < _MINUTE_S:
         return f"{max(round(seconds), 1)} s"

@@ -5,6 +5,7 @@ The truth is looked up in the doubles afterwards. A kind that is new is among th
 
 from __future__ import annotations
 
+import asyncio
 import random
 import re
 from collections.abc import Iterator, Mapping
@@ -12,6 +13,7 @@ from dataclasses import dataclass, replace
 from itertools import product
 from pathlib import Path
 from unittest.mock import patch
+from uuid import uuid4
 
 import pytest
 
@@ -24,7 +26,9 @@ from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.produce import Produce, ProduceProgress
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.set_user import SetUser
-from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
+from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, OutcomeState
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
 from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.changes.topics.configs import ConfigOwner
@@ -40,6 +44,9 @@ from tests.adapters.changes.outcomes.faults import Fault, Faults
 from tests.support.virtual_time import run_virtual
 
 PATIENCE = WaitPolicy(6.0, 0.5)
+PAUSING = ("balance-disks", "resume-balance")
+"""The changes that wait for a dead cluster to return, until the user interrupts them."""
+INTERRUPT_AFTER_S = 40.0
 CASES = {
     **{name: EXAMPLES[name] for name in OPERATIONS_BY_NAME},
     "reassign with a throttle": Example(Reassign({("orders", 0): (2, 3)}, throttle=5_000)),
@@ -68,6 +75,7 @@ def stand(name: str, folder: Path) -> tuple[ChangeExecutor, Change, FakeAdmin]:
     """A cluster that the example of this kind fits to."""
     example, admin = CASES[name], FakeAdmin()
     example.prepare(admin)
+    folder /= uuid4().hex  # An unfinished balance of an earlier trial would block this one.
     paths = ChangePaths(folder / "audit", folder / "deleted")
     change = example.change
     if isinstance(change, Produce):
@@ -75,14 +83,24 @@ def stand(name: str, folder: Path) -> tuple[ChangeExecutor, Change, FakeAdmin]:
     return ChangeExecutor(admin, ConnectionConfig(), paths=paths, patience=PATIENCE), change, admin
 
 
+def saved_run(plan: ChangePlan) -> str:
+    """Describe the journal of a balance, which is part of what the change leaves behind. Return "" without one."""
+    journal = getattr(plan.change, "journal", None)
+    saved = (
+        find_journal(journal.state_folder, journal.cluster_id) if isinstance(journal, MoveJournal) else None
+    )
+    return "" if saved is None else " abandoned" if saved.is_abandoned else " unfinished"
+
+
 async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> Run:
     """With these faults while it is applied; `after`: the truth when all goes well."""
     operator, change, admin = stand(name, folder)
     plan = await operator.plan(change)
     faults = Faults(admin, at)
-    before = faults.truth()
+    before = faults.truth() + saved_run(plan)
     faults.begin()
     judged: list[ChangeEvidence] = []
+    reports: list[ChangeProgress] = []
 
     def judge(evidence: ChangeEvidence) -> ChangeOutcome:
         judged.append(evidence)
@@ -90,8 +108,12 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
 
     try:
         with patch.object(gate, "evaluate_evidence", judge):
-            outcome = await operator.apply(plan, typed=plan.confirmation.expected)
+            applying = operator.apply(plan, typed=plan.confirmation.expected, report=reports.append)
+            outcome = await asyncio.wait_for(applying, INTERRUPT_AFTER_S if name in PAUSING else None)
         told, sentence = outcome.state.value, " ".join((outcome.sentence, *outcome.notes))
+    except TimeoutError:
+        assert reports[-2].sentence.startswith("Paused: "), reports[-2]
+        told, sentence = "interrupted", reports[-1].sentence
     except UnknownOutcomeError as error:
         told, sentence = "unknown", str(error)
     except (RequestError, GuardError) as error:
@@ -100,7 +122,7 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
         told, sentence = "not sent", str(error)
     finally:
         faults.end()
-    truth = faults.truth()
+    truth = faults.truth() + saved_run(plan)
     return Run(told, sentence, truth == after, truth != before, bool(judged), faults)
 
 
@@ -108,7 +130,7 @@ def wrongs(one: Run) -> Iterator[str]:
     """What is not true of what was told."""
     if one.told == OutcomeState.DONE and not one.is_done:
         yield "told as done"
-    if one.told not in ("refused", "not sent") and not one.is_judged:
+    if one.told not in ("refused", "not sent", "interrupted") and not one.is_judged:
         yield f"told as {one.told} by the operation itself"
     is_owned_up = CLEAR_THROTTLE_COMMAND in one.sentence  # How to end a throttle that was left.
     if one.told in ("refused", "not sent") and one.is_touched and not is_owned_up:
@@ -160,7 +182,7 @@ def trials(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Trials
 EVERY = pytest.mark.parametrize("name", CASES)
 
 
-@pytest.mark.thorough_cases("reassign?with*", "set-user?by*")
+@pytest.mark.thorough_cases("reassign?with*", "set-user?by*", *PAUSING)
 @EVERY
 def test_one_fault_at_each_step(trials: Trials) -> None:
     wrong = []

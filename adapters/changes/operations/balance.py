@@ -1,0 +1,187 @@
+"""Plans the moves that even out the brokers' disks, and runs them throttled and in batches."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from collections.abc import Callable, Collection, Iterator, Mapping
+from dataclasses import asdict, field, replace
+from pathlib import Path
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change, DocumentedChange
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.guard import ChangeGuard, GuardName, GuardRefusal
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments.balance_operation import (
+    BALANCE_PERMISSIONS,
+    UNDO,
+    BalanceOperation,
+    audit_parameters,
+    describe_work,
+    moved_topics,
+    pace_facts,
+    pace_warnings,
+)
+from ktui.adapters.changes.reassignments.balance_request import (
+    DEFAULT_SETTINGS,
+    GOAL_FIELDS,
+    PACE_FIELDS,
+    RequestedSettings,
+    settings_args,
+)
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal, unfinished_run_error
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged
+from ktui.adapters.changes.reassignments.layout import read_layout
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.parsing.fields import Values
+from ktui.adapters.placement.balance import plan_balance
+from ktui.adapters.placement.model import BalanceGoal, Move, PlacementPlan
+from ktui.frozen import frozen
+
+
+@frozen
+class BalanceDisks(Change):
+    """A request to even out disk usage, or to bring every disk below a given usage."""
+
+    below: float | None = None
+    """The fraction of its disks that no broker should exceed, or None to even out all brokers."""
+    to_brokers: tuple[int, ...] = ()
+    settings: BatchSettings = DEFAULT_SETTINGS
+    placement: PlacementPlan | None = None
+    """The moves and their effect, once they have been planned."""
+    journal: MoveJournal | None = None
+    """The run that applying the plan starts. Nothing of it is saved before then."""
+    on_progress: Callable[[float], None] = field(default=lambda done: None, compare=False)
+    """The callback for the fraction of planning that is done. It runs on another thread, and may raise to cancel."""
+
+    @property
+    def moves(self) -> tuple[Move, ...]:
+        return () if self.placement is None else self.placement.moves
+
+
+class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
+    """The operation that balances disks. Its plan has no moves if none would help, and then cannot be applied."""
+
+    name = "balance-disks"
+    change = BalanceDisks
+    uses = (DocumentedChange("balance disks", "partition balance", *BALANCE_PERMISSIONS),)
+    done = "balanced"
+    reads_snapshot = True
+    fields = (*GOAL_FIELDS, *PACE_FIELDS)
+    intro = "Moves as few bytes as possible. You can review the plan first."
+
+    def build_change(self, values: Values) -> BalanceDisks:
+        settings = RequestedSettings.from_values(values).over(DEFAULT_SETTINGS)
+        return BalanceDisks(values["below"], tuple(sorted(set(values["to_brokers"]))), settings)
+
+    def field_errors(self, snapshot: ClusterSnapshot, change: BalanceDisks) -> Mapping[str, str]:
+        unknown = next((broker for broker in change.to_brokers if snapshot.broker(broker) is None), None)
+        return {} if unknown is None else {"to_brokers": f"broker {unknown} does not exist"}
+
+    def topics(self, change: BalanceDisks) -> Collection[str]:
+        return moved_topics(change.moves)
+
+    def command_args(self, change: BalanceDisks) -> tuple[str, ...]:
+        below = () if change.below is None else ("--below", f"{100 * change.below:g}")
+        targets = (word for broker in change.to_brokers for word in ("--to-broker", str(broker)))
+        return ("partition", "balance", *below, *targets, *settings_args(change.settings), "--execute")
+
+    async def plan(self, context: PlanContext, change: BalanceDisks) -> PlanDraft:
+        cluster_id = context.identity.cluster_id
+        refusals = await _unfinished_run_refusals(context.state_folder, cluster_id)
+        placement = change.placement or await _plan_placement(context, change)
+        journal = MoveJournal.create(context.state_folder, cluster_id, placement.moves, change.settings)
+        change = replace(change, placement=placement, journal=journal)
+        return PlanDraft(
+            change,
+            request=f"AlterPartitionReassignments: {describe_work(placement.moves)}",
+            undo=UNDO,
+            facts=tuple(_facts(change, placement)),
+            warnings=(
+                *(() if placement.why is None else (placement.why,)),
+                *placement.notes,
+                *(pace_warnings(change.settings) if placement.moves else ()),
+            ),
+            refusals=refusals,
+            disks=placement.brokers,
+            disk_limit=change.settings.limit,
+        )
+
+    def parameters(self, plan: ChangePlan, change: BalanceDisks) -> Mapping[str, object]:
+        assert change.journal is not None
+        goal = {"below": change.below, "to_brokers": change.to_brokers}
+        return {**goal, **asdict(change.settings), **audit_parameters(change.journal, change.moves)}
+
+    async def recheck(self, admin: AdminClient, change: BalanceDisks) -> None:
+        """Raise if another balance is unfinished, there are no moves, or a partition has moved since planning."""
+        assert change.journal is not None
+        for refusal in await _unfinished_run_refusals(change.journal.state_folder, change.journal.cluster_id):
+            raise refusal.as_error()
+        if not change.moves:
+            raise NothingToDoError("Nothing was changed: the plan has no moves.")
+        await check_replicas_unchanged(admin, {move.partition: move.before for move in change.moves})
+
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: BalanceDisks) -> ChangeEvidence:
+        assert change.journal is not None
+        return await run_moves(context, change.journal)
+
+
+class _PlanningCancelledError(Exception):
+    """Raised in the planner's thread once nobody waits for its result."""
+
+
+async def _plan_placement(context: PlanContext, change: BalanceDisks) -> PlacementPlan:
+    """Read the sizes of all replicas and run the planner on a thread. Protected topics stay where they are."""
+    layout = await read_layout(context.admin, context.snapshot, context.target.timeout_s)
+    guard, is_over = ChangeGuard.from_config(context.target), threading.Event()
+
+    def report(done: float) -> None:
+        if is_over.is_set():
+            raise _PlanningCancelledError
+        change.on_progress(done)
+
+    def run() -> PlacementPlan:
+        topics = {entry.partition[0] for entry in layout.partitions} if guard.protected_topics else ()
+        protected = frozenset(name for name in topics if guard.protecting_pattern(name) is not None)
+        goal = BalanceGoal(change.below, change.settings.limit, frozenset(change.to_brokers), protected)
+        return plan_balance(layout, goal, report)
+
+    try:
+        result = await daemon_thread.start(run, "balance planner")
+    finally:
+        is_over.set()
+    if isinstance(result, Exception):
+        raise result
+    return result
+
+
+async def _unfinished_run_refusals(state_folder: Path, cluster_id: str | None) -> tuple[GuardRefusal, ...]:
+    """Return the objection to a second balance if the cluster has an unfinished one."""
+    journal = await asyncio.to_thread(find_journal, state_folder, cluster_id)
+    if journal is None:
+        return ()
+    return (GuardRefusal(GuardName.UNFINISHED_BALANCE, str(unfinished_run_error(journal))),)
+
+
+def _facts(change: BalanceDisks, placement: PlacementPlan) -> Iterator[str]:
+    """Yield what the plan moves and how long that takes, or why it moves nothing."""
+    if placement.moves:
+        yield f"Moves {describe_work(placement.moves)}."
+        yield from pace_facts(placement.moves, change.settings)
+    elif not placement.reachable:
+        yield "Nothing to move: no possible move gets closer to the goal."
+    elif change.below is not None:
+        yield f"Nothing to move: no disk {_scope(placement)}is more than {100 * change.below:g}% full."
+    else:
+        yield "Nothing to move: the brokers shown are balanced."
+
+
+def _scope(placement: PlacementPlan) -> str:
+    """Return the words that limit a claim about disk usage to the disks whose size is known."""
+    return "shown " if all(usage.capacity_bytes for usage in placement.brokers) else "of known size "

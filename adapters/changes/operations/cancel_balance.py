@@ -1,0 +1,78 @@
+"""Abandons a disk balance: cancels its moves in progress and removes its throttles. Finished moves stay."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+
+from ktui.adapters.changes.change import Change, DocumentedChange
+from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments.balance_operation import (
+    BALANCE_PERMISSIONS,
+    BalanceOperation,
+    audit_parameters,
+    require_journal,
+)
+from ktui.adapters.changes.reassignments.batched.abandon import abandon_moves
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.placement.model import Move
+from ktui.frozen import frozen
+
+
+@frozen
+class CancelBalance(Change):
+    """A request to give up the cluster's unfinished balance, even if a process is still running it."""
+
+    journal: MoveJournal | None = None
+    """The unfinished run, once it has been read."""
+
+    @property
+    def moves(self) -> tuple[Move, ...]:
+        """Return the moves that had not ended when the journal was last saved."""
+        return () if self.journal is None else self.journal.remaining
+
+
+class CancelBalanceOperation(BalanceOperation[CancelBalance]):
+    """The operation that abandons a balance."""
+
+    name = "cancel-balance"
+    change = CancelBalance
+    uses = (DocumentedChange("cancel a balance", "partition balance --cancel", *BALANCE_PERMISSIONS),)
+    done = "changed"
+    action = "Cancel balance"
+
+    def topics(self, change: CancelBalance) -> Collection[str]:
+        """Return the topics that have a move in progress or a throttle. The pending moves are only dropped."""
+        if change.journal is None:
+            return ()
+        return sorted({topic for topic, _ in change.journal.in_flight} | change.journal.added_entries.keys())
+
+    def not_done_text(self, change: CancelBalance) -> str:
+        return "the balance was not cancelled"
+
+    def command_args(self, change: CancelBalance) -> tuple[str, ...]:
+        return ("partition", "balance", "--cancel")
+
+    async def plan(self, context: PlanContext, change: CancelBalance) -> PlanDraft:
+        journal = change.journal or await require_journal(context)
+        running = format_count(len(journal.in_flight), "move")
+        pending = len(journal.remaining) - len(journal.in_flight)
+        return PlanDraft(
+            CancelBalance(journal),
+            request=f"AlterPartitionReassignments: cancel {running}",
+            undo="Plan a new balance.",
+            facts=(
+                f"Cancels {running} in progress, drops {pending:,} not yet started, and removes the throttle.",
+                f"Keeps {format_count(len(journal.done), 'finished move')}.",
+            ),
+        )
+
+    def parameters(self, plan: ChangePlan, change: CancelBalance) -> Mapping[str, object]:
+        assert change.journal is not None
+        return audit_parameters(change.journal, change.moves)
+
+    async def apply(self, context: ApplyContext, plan: ChangePlan, change: CancelBalance) -> ChangeEvidence:
+        assert change.journal is not None
+        return await abandon_moves(context, change.journal)

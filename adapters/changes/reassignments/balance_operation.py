@@ -1,0 +1,123 @@
+"""What starting, resuming and cancelling a disk balance share: permissions, wording and the audit entry."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Final
+
+from ktui.adapters.changes.change import (
+    YES,
+    ChangeSubject,
+    Confirmation,
+    PermissionTemplate,
+    SubjectKind,
+)
+from ktui.adapters.changes.operation import C, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangeStage
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
+from ktui.adapters.changes.reassignments.batched.meter import format_estimate
+from ktui.adapters.changes.reassignments.batched.outcome import interruption_text
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.parsing.sizes import format_size
+from ktui.adapters.placement.model import Move
+
+BALANCE_PERMISSIONS: Final = (
+    PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.CLUSTER),
+    PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER),
+    PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
+    PermissionTemplate(AclOperation.DESCRIBE_CONFIGS, SubjectKind.CLUSTER),
+    PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
+    PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
+)
+UNDO: Final = "Cancel the balance, or reassign with the rollback file that it saves."
+_MAX_AUDITED_TOPICS: Final = 20
+_LOW_THROTTLE: Final = 100_000
+"""The rate in bytes per second below which the user may have forgotten a unit."""
+
+
+class BalanceOperation(Operation[C]):
+    """The base class of the operations on a disk balance.
+
+    Their subject is the cluster, because a balance can touch thousands of topics. The guards still check each.
+    """
+
+    spares_internal = False
+
+    def subject(self, change: C) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.CLUSTER)
+
+    def resources(self, change: C) -> Mapping[SubjectKind, Collection[str]]:
+        return {SubjectKind.TOPIC: self.topics(change)}
+
+    def confirmation(self, change: C) -> Confirmation:
+        return YES
+
+    def interruption_message(self, change: C, stage: ChangeStage) -> str:
+        return interruption_text(stage)
+
+
+async def require_journal(context: PlanContext) -> MoveJournal:
+    """Read the journal of the cluster's unfinished balance. Raises NothingToDoError if there is none."""
+    journal = await asyncio.to_thread(find_journal, context.state_folder, context.identity.cluster_id)
+    if journal is None:
+        raise NothingToDoError(
+            f"No unfinished balance of this cluster is saved in {context.state_folder}. A balance can only be "
+            "resumed or cancelled by the user who started it, on the same machine."
+        )
+    return journal
+
+
+def moved_topics(moves: Sequence[Move]) -> tuple[str, ...]:
+    """Return the topics of these moves, each once."""
+    return tuple(dict.fromkeys(move.partition[0] for move in moves))
+
+
+def describe_work(moves: Sequence[Move]) -> str:
+    """Return a phrase such as `12 partitions of 3 topics, 4.0 GiB`."""
+    copied = format_size(sum(move.moved_bytes or 0 for move in moves))
+    return f"{format_count(len(moves), 'partition')} of {format_count(len(moved_topics(moves)), 'topic')}, {copied}"
+
+
+def estimate_seconds(moves: Sequence[Move], throttle: int) -> float:
+    """Return the time that the busiest broker needs to send or receive its bytes, if nothing is written meanwhile."""
+    received, sent = Counter[int](), Counter[int]()
+    for move in moves:
+        received.update(dict.fromkeys(move.added, move.size or 0))
+        sent[move.before[0]] += move.moved_bytes or 0  # New replicas fetch from the leader.
+    return max((*received.values(), *sent.values()), default=0) / throttle
+
+
+def pace_facts(moves: Sequence[Move], settings: BatchSettings) -> Iterator[str]:
+    """Yield the estimated duration and the throttle that it rests on."""
+    if settings.throttle is not None:
+        duration = format_estimate(estimate_seconds(moves, settings.throttle))
+        yield f"Takes about {duration} at {_format_rate(settings.throttle)} per broker, longer if producers are busy."
+
+
+def pace_warnings(settings: BatchSettings) -> Iterator[str]:
+    """Yield a warning about a throttle that seems to lack its unit."""
+    if settings.throttle is not None and settings.throttle < _LOW_THROTTLE:
+        yield f"The throttle is only {_format_rate(settings.throttle)}. For 20 MB per second, use 20M."
+
+
+def audit_parameters(journal: MoveJournal, moves: Sequence[Move]) -> dict[str, object]:
+    """Summarize moves for the audit log, in bounded space. `run` links the entries of one balance."""
+    topics = moved_topics(moves)
+    return {
+        "run": journal.run_id,
+        "partitions": len(moves),
+        "bytes": sum(move.moved_bytes or 0 for move in moves),
+        "topics": topics[:_MAX_AUDITED_TOPICS],
+        "topic_count": len(topics),
+        "rollback_file": str(journal.rollback_path),
+    }
+
+
+def _format_rate(bytes_per_s: int) -> str:
+    """Format a throttle in the decimal units in which it is typed."""
+    return f"{bytes_per_s / 1e6:,.6g} MB/s" if bytes_per_s >= _LOW_THROTTLE else f"{bytes_per_s:,} bytes/s"

@@ -1,0 +1,92 @@
+"""The input fields of a disk balance, and the limits within which its moves run."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings
+from ktui.adapters.parsing.fields import (
+    Field,
+    FieldTimeContext,
+    Values,
+    parse_byte_rate,
+    parse_positive_number,
+    parse_whole_number,
+)
+from ktui.frozen import frozen
+
+DEFAULT_THROTTLE: Final = 50_000_000
+"""The bytes per second per broker. That leaves over half of a 1 Gbit/s link or a basic cloud volume to clients."""
+DEFAULT_SETTINGS: Final = BatchSettings(DEFAULT_THROTTLE)
+_PERCENT: Final = re.compile(r"([0-9]{1,3}(?:\.[0-9]{1,6})?)\s*%?")
+
+
+def settings_texts(settings: BatchSettings) -> dict[str, str]:
+    """Return the settings as a user would type them, by field name."""
+    texts = {"limit": f"{100 * settings.limit:g}", "moves_per_broker": str(settings.moves_per_broker)}
+    if (rate := settings.throttle) is not None:
+        texts["throttle"] = str(rate) if rate % 1_000_000 else f"{rate // 1_000_000}M"
+    return texts
+
+
+DEFAULT_TEXTS: Final = settings_texts(DEFAULT_SETTINGS)
+
+
+def parse_percent(text: str, now: FieldTimeContext) -> float:
+    """Parse `80` or `80%` into a fraction. A value below 1 is refused, because `0.8` is probably meant as 80%."""
+    del now
+    match = _PERCENT.fullmatch(text)
+    if match is None or not 1 <= float(match[1]) <= 100:
+        raise ValueError("expected a percentage from 1 to 100, such as 80 or 80%")
+    return float(match[1]) / 100
+
+
+GOAL_FIELDS: Final = (
+    Field("below", "Below", "Move as little as possible until no disk is more than this full.  [default: even out]",
+          option="--below", metavar="PERCENT", read=parse_percent, hint="% of each disk; empty: even out all brokers"),
+    Field("to_brokers", "To brokers", "Move replicas only to this broker (repeatable).", option="--to-broker",
+          metavar="ID", read=parse_whole_number, is_many=True, hint="broker IDs; empty: any broker"),
+)  # fmt: skip
+PACE_FIELDS: Final = (
+    Field("limit", "Limit", f"Never fill a disk above this usage.  [default: {DEFAULT_TEXTS['limit']}]",
+          option="--limit", metavar="PERCENT", read=parse_percent, hint="% that no move may fill a disk above"),
+    Field("throttle", "Throttle",
+          f"Limit replication to this many bytes per second per broker.  [default: {DEFAULT_TEXTS['throttle']}]",
+          option="--throttle", metavar="BYTES", read=parse_byte_rate, hint="bytes/s per broker"),
+    Field("moves_per_broker", "Max moves",
+          f"Run at most N moves at once to or from each broker.  [default: {DEFAULT_TEXTS['moves_per_broker']}]",
+          option="--max-moves", metavar="N", read=parse_positive_number, hint="at once, to or from each broker"),
+)  # fmt: skip
+
+
+@frozen
+class RequestedSettings:
+    """The settings that the user gave. None keeps the default, or the value of the run that is resumed."""
+
+    throttle: int | None = None
+    limit: float | None = None
+    moves_per_broker: int | None = None
+
+    @staticmethod
+    def from_values(values: Values) -> RequestedSettings:
+        """Collect the values of `PACE_FIELDS`."""
+        return RequestedSettings(values["throttle"], values["limit"], values["moves_per_broker"])
+
+    def over(self, settings: BatchSettings) -> BatchSettings:
+        """Return the settings with the given values replaced."""
+        return replace(
+            settings,
+            throttle=self.throttle or settings.throttle,
+            limit=self.limit or settings.limit,
+            moves_per_broker=self.moves_per_broker or settings.moves_per_broker,
+        )
+
+
+def settings_args(settings: BatchSettings) -> tuple[str, ...]:
+    """Return the options of `ktui partition balance` that select these settings."""
+    texts = settings_texts(settings)
+    return tuple(
+        word for field in PACE_FIELDS if field.name in texts for word in (field.option, texts[field.name])
+    )

@@ -1,0 +1,134 @@
+"""Planning a balance: guards, permissions, the recheck, cancellation and the size of the audit entry."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import threading
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import pytest
+
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations import balance
+from ktui.adapters.changes.operations.balance import BalanceDisks, BalanceDisksOperation
+from ktui.adapters.changes.reassignments.balance_operation import estimate_seconds
+from ktui.adapters.changes.reassignments.batched.journal_file import open_journal
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError
+from ktui.adapters.placement.model import Move, PlacementPlan
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.uneven_cluster import UnevenCluster
+from tests.support.patience import patient
+
+MANY = PlacementPlan(tuple(Move((f"topic-{number}", 0), (1,), (2,), 10) for number in range(2_000)), ())
+
+
+async def test_protected_topics_stay_and_the_others_move() -> None:
+    cluster = UnevenCluster()
+    executor = cluster.executor(ConnectionConfig(protected_topics=("ORD*",)))
+    plan = await executor.plan(BalanceDisks())
+    assert plan.refusals == ()
+    assert any("3 in protected topics" in warning for warning in plan.warnings)
+    assert (await executor.apply(plan, typed="yes")).is_done
+    assert {topic for topic, _ in cluster.started} == {"payments"}
+    assert cluster.replica_counts() == [3, 3, 3, 3]
+
+
+async def test_the_guard_still_checks_each_moved_topic() -> None:
+    cluster = UnevenCluster()
+    plan = await cluster.executor().plan(BalanceDisks())
+    with pytest.raises(GuardError, match="is protected"):
+        await cluster.executor(ConnectionConfig(protected_topics=("*",))).apply(plan, typed="yes")
+    assert (cluster.started, cluster.journal()) == ([], None)
+
+
+async def test_a_partition_that_moved_since_planning_stops_the_balance() -> None:
+    cluster = UnevenCluster()
+    plan = await cluster.executor().plan(BalanceDisks())
+    assert isinstance(plan.change, BalanceDisks)
+    cluster.edit(plan.change.moves[0].partition, replicas=(4,), isr=(4,), leader=4)
+    with pytest.raises((GuardError, RequestError), match="since the plan"):
+        await cluster.executor().apply(plan, typed="yes")
+    assert (cluster.started, cluster.journal()) == ([], None)
+
+
+async def test_a_run_that_was_saved_since_planning_stops_the_balance() -> None:
+    cluster = UnevenCluster()
+    plan, other = [await cluster.executor().plan(BalanceDisks()) for _ in range(2)]
+    assert isinstance(other.change, BalanceDisks)
+    assert other.change.journal is not None
+    async with open_journal(other.change.journal):
+        pass
+    with pytest.raises(GuardError) as refused:
+        await cluster.executor().apply(plan, typed="yes")
+    assert refused.value.guard is GuardName.UNFINISHED_BALANCE
+
+
+async def test_a_plan_without_moves_cannot_be_applied() -> None:
+    cluster = UnevenCluster()
+    plan = await cluster.executor().plan(BalanceDisks(below=0.9))
+    with pytest.raises(NothingToDoError):
+        await cluster.executor().apply(plan, typed="yes")
+    assert cluster.audit() == []
+
+
+async def test_many_topics_cost_one_permission_request_one_refusal_and_a_short_audit_entry(
+    admin: FakeAdmin, operator_of: Callable[..., Any]
+) -> None:
+    def metadata(request: Any) -> Mapping[str, Any]:
+        describe = 1 << 8
+        topics = [{"name": one.name, "topic_authorized_operations": describe} for one in request.topics]
+        return {"brokers": [{"node_id": 1, "host": "h", "port": 1}], "topics": topics}
+
+    admin.link.answer(ApiKey.METADATA, metadata)
+    plan = await operator_of().plan(BalanceDisks(placement=MANY))
+    assert len(admin.link.sent) == 1
+    (refusal,) = plan.refusals
+    assert refusal.sentence.endswith(
+        f"{AclOperation.ALTER_CONFIGS} on topic topic-0, and 1,999 more permissions."
+    )
+    assert isinstance(plan.change, BalanceDisks)
+    parameters = BalanceDisksOperation().parameters(plan, plan.change)
+    assert (parameters["partitions"], parameters["bytes"], plan.subject.names) == (2_000, 20_000, ())
+    assert len(json.dumps(parameters)) < 1_000
+
+
+async def test_cancelling_the_plan_stops_the_planner(monkeypatch: pytest.MonkeyPatch) -> None:
+    has_begun, has_ended = threading.Event(), threading.Event()
+
+    def plan_forever(_layout: object, _goal: object, progress: Callable[[float], None]) -> None:
+        try:
+            while not has_ended.wait(0.001):
+                has_begun.set()
+                progress(0.5)
+        finally:
+            has_ended.set()
+
+    monkeypatch.setattr(balance, "plan_balance", plan_forever)
+    planning = asyncio.create_task(UnevenCluster().executor().plan(BalanceDisks()))
+    assert await asyncio.to_thread(has_begun.wait, patient())
+    planning.cancel()
+    try:
+        assert await asyncio.to_thread(has_ended.wait, patient())
+    finally:
+        has_ended.set()
+
+
+@pytest.mark.parametrize(
+    ("pairs", "seconds"),
+    [
+        ([((1,), (3,)), ((2,), (3,))], 20),
+        ([((1,), (2,)), ((1,), (3,))], 20),
+        ([((1,), (3,)), ((2,), (4,))], 10),
+    ],
+    ids=["one receiver", "one sender", "in parallel"],
+)
+def test_the_busiest_broker_decides_the_estimate(
+    pairs: list[tuple[tuple[int], tuple[int]]], seconds: int
+) -> None:
+    moves = [Move(("orders", index), before, after, 1_000) for index, (before, after) in enumerate(pairs)]
+    assert estimate_seconds(moves, 100) == seconds

@@ -1,0 +1,238 @@
+"""`ktui partition balance` on a simulated cluster: its plan, its JSON, and starting, resuming and cancelling."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import sys
+from collections.abc import AsyncIterator, Callable, Coroutine
+from contextlib import asynccontextmanager, suppress
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import AsyncMock
+
+import click
+import pytest
+
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.cli.exits import exit_code_for, print_error
+from ktui.tui.cli.partitions import balance
+from ktui.tui.cli.partitions.balance_progress import LOG_INTERVAL_S, PlanningProgress, RunProgress
+from ktui.tui.cli.root import command_line
+from tests.adapters.changes.uneven_cluster import UnevenCluster
+
+Capture = pytest.CaptureFixture[str]
+INTERRUPTED = 130
+
+
+@pytest.fixture
+def cluster(monkeypatch: pytest.MonkeyPatch) -> UnevenCluster:
+    """Run the command in this process, against a cluster whose fourth broker is empty."""
+    cluster = UnevenCluster()
+
+    @asynccontextmanager
+    async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
+        snapshot = AsyncMock(side_effect=cluster.snapshot)
+        yield SimpleNamespace(
+            operator=cluster.executor(target), wait_until_reachable=AsyncMock(), snapshot=snapshot
+        )
+
+    def run_command(work: Callable[[], Coroutine[Any, Any, int]]) -> None:
+        try:
+            with suppress(asyncio.CancelledError):
+                sys.exit(asyncio.run(work()))
+            sys.exit(INTERRUPTED)
+        except AdapterError as error:
+            print_error(str(error))
+            sys.exit(exit_code_for(error))
+
+    monkeypatch.setattr(balance, "open_cluster", open_cluster)
+    monkeypatch.setattr(balance, "run_command", run_command)
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setenv("KTUI_ASCII", "1")
+    return cluster
+
+
+def run(*options: str) -> object:
+    with pytest.raises(SystemExit) as exited:
+        command_line().main(["partition", "balance", *options, "-b", "127.0.0.1:1"], standalone_mode=False)
+    return exited.value.code
+
+
+def interrupt_a_balance(cluster: UnevenCluster) -> None:
+    """Leave a balance unfinished, with one move in progress."""
+
+    def interrupt() -> None:
+        if cluster.copying and (task := asyncio.current_task()):
+            cluster.on_tick = lambda: None
+            task.cancel()
+
+    cluster.stall()
+    cluster.on_tick = interrupt
+    assert run("--execute", "--max-moves", "1") == INTERRUPTED
+    assert cluster.throttles
+
+
+@pytest.mark.parametrize("options", [(), ("--dry-run",), ("--read-only",)])
+def test_the_plan_is_drawn_and_nothing_is_changed(
+    cluster: UnevenCluster, capsys: Capture, options: tuple[str, ...]
+) -> None:
+    assert run(*options) == 0
+    out, err = capsys.readouterr()
+    assert out.isascii()
+    assert max(map(len, out.splitlines())) < 80
+    assert "     4  +++++++++++++................|.....     0   0%   2.9K  38%   2.9K  38%" in out
+    assert "Takes about 1 s at 50 MB/s per broker" in out
+    assert "nothing was changed" in err
+    assert "\r" not in err
+    assert (cluster.started, cluster.throttles, cluster.audit(), cluster.journal()) == ([], {}, [], None)
+
+
+def test_the_json_and_the_saved_file_hold_the_same_moves(
+    cluster: UnevenCluster, capsys: Capture, tmp_path: Path
+) -> None:
+    assert run("--json", "--throttle", "100", "--save-plan", str(tmp_path / "plan.json")) == 0
+    plan = json.loads(capsys.readouterr().out)
+    stages = [[one[f"{stage}_bytes"] for stage in ("before", "peak", "after")] for one in plan["brokers"]]
+    assert stages == [[4_000, 4_000, 3_000]] * 3 + [[0, 3_000, 3_000]]
+    assert (plan["moved_bytes"], plan["reachable"], plan["why"], plan["estimated_s"]) == (
+        3_000,
+        True,
+        None,
+        30,
+    )
+    for move in plan["moves"]:
+        assert (tuple(move["from"]), move["bytes"]) == (
+            cluster.row((move["topic"], move["partition"])).replicas,
+            1_000,
+        )
+    assert read_reassignment_file(tmp_path / "plan.json") == {
+        (move["topic"], move["partition"]): tuple(move["to"]) for move in plan["moves"]
+    }
+
+
+def test_a_balance_is_throttled_and_audited_and_a_second_one_has_nothing_to_do(
+    cluster: UnevenCluster, capsys: Capture
+) -> None:
+    rates: set[str] = set()
+    cluster.on_start = lambda _: rates.update(cluster.settings["4"].values())
+    assert run("--execute", "--json") == 0
+    assert len(json.loads(capsys.readouterr().out)["moves"]) == 3
+    assert (cluster.replica_counts(), rates, cluster.throttles) == ([3, 3, 3, 3], {"50000000"}, {})
+    assert run("--execute") == 0
+    assert "Nothing to move: the brokers shown are balanced." in capsys.readouterr().out
+    assert [(one["operation"], one.get("outcome")) for one in cluster.audit()] == [
+        ("balance-disks", None),
+        ("balance-disks", "done"),
+    ]
+
+
+def test_a_goal_that_is_out_of_reach_is_not_called_balanced(cluster: UnevenCluster, capsys: Capture) -> None:
+    assert run("--limit", "5%", "--execute") == 0
+    out, err = capsys.readouterr()
+    assert "no possible move gets closer" in out
+    assert "above the limit of 5%" in err
+    assert cluster.started == []
+
+
+@pytest.mark.parametrize("options", [("--resume",), ("--resume", "--execute", "--throttle", "7M")])
+def test_an_unfinished_balance_blocks_a_new_one_and_can_be_resumed(
+    cluster: UnevenCluster, capsys: Capture, options: tuple[str, ...]
+) -> None:
+    interrupt_a_balance(cluster)
+    assert "--resume" in capsys.readouterr().err
+    assert run("--execute") == 3
+    out, err = capsys.readouterr()
+    assert (out, "--resume" in err, "--cancel" in err) == ("", True, True)
+    assert run("--resume", "--dry-run") == 0
+    assert len(cluster.started) == 1
+    cluster.unstall()
+    rates: set[str] = set()
+    cluster.on_start = lambda _: rates.update(cluster.settings["4"].values())
+    assert run(*options) == 0
+    assert rates == {"7000000" if "7M" in options else "50000000"}
+    assert (cluster.replica_counts(), cluster.throttles, cluster.journal()) == ([3, 3, 3, 3], {}, None)
+    first, *_, last = cluster.audit()
+    assert (last["operation"], last["parameters"]["run"]) == ("resume-balance", first["parameters"]["run"])
+
+
+@pytest.mark.parametrize("flag", ["--resume", "--cancel"])
+def test_the_guards_apply_to_an_unfinished_balance(cluster: UnevenCluster, flag: str) -> None:
+    interrupt_a_balance(cluster)
+    assert run(flag, "--read-only") == 3
+    assert cluster.audit()[-1]["phase"] == "refused"
+    assert len(cluster.copying) == 1
+
+
+def test_cancelling_removes_the_move_and_the_throttle(cluster: UnevenCluster, capsys: Capture) -> None:
+    interrupt_a_balance(cluster)
+    assert run("--cancel") == 0
+    assert (cluster.replica_counts(), cluster.throttles, cluster.journal()) == ([4, 4, 4, 0], {}, None)
+    assert cluster.audit()[-1]["operation"] == "cancel-balance"
+    capsys.readouterr()
+    assert run("--cancel") == run("--resume", "--json") == 0
+    out, err = capsys.readouterr()
+    assert (json.loads(out)["moves"], err.count("No unfinished balance")) == ([], 2)
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        *(
+            (("--below", text), "--below: expected a percentage")
+            for text in ("0", "0.8", "101", "nan", "-5", "8 0")
+        ),
+        (("--limit", "full"), "--limit: expected a percentage"),
+        (("--limit", ""), "--limit: must not be empty"),
+        (("--throttle", "0"), "--throttle: expected bytes per second"),
+        (("--max-moves", "0"), "--max-moves: must be at least 1"),
+        (("--to-broker", "x"), "--to-broker: must be a whole number"),
+        (("--resume", "--below", "80"), "--resume and --below cannot be used together"),
+        (("--resume", "--cancel"), "--cancel and --resume cannot be used together"),
+    ],
+)
+@pytest.mark.usefixtures("cluster")
+def test_bad_options_are_usage_errors(options: tuple[str, ...], message: str) -> None:
+    with pytest.raises(click.UsageError, match=message):
+        run(*options)
+
+
+def test_what_the_cluster_lacks_is_named(cluster: UnevenCluster, capsys: Capture, tmp_path: Path) -> None:
+    assert run("--to-broker", "9") == 2
+    assert "Broker 9 does not exist" in capsys.readouterr().err
+    assert run("--execute", "--save-plan", str(tmp_path)) == 2
+    assert "Cannot save the plan" in capsys.readouterr().err
+    cluster.capacity = -1
+    assert run("--below", "80%") == 2
+    assert "do not report the size of their disks" in capsys.readouterr().err
+    assert run("--json") == 0
+    assert json.loads(capsys.readouterr().out)["brokers"][0]["capacity_bytes"] is None
+    assert cluster.started == []
+
+
+def test_planning_progress_is_cleared_and_a_late_report_is_ignored(capsys: Capture) -> None:
+    with PlanningProgress(is_terminal=True) as progress:
+        progress.report(0.4)
+    progress.report(0.5)
+    out, err = capsys.readouterr()
+    assert (out, "Planning: 40%" in err, err.split("\r")[-2].strip()) == ("", True, "")
+
+
+@pytest.mark.parametrize(("is_terminal", "routine_lines"), [(False, 3), (True, 0)])
+def test_a_log_gets_progress_at_intervals_and_a_pause_at_once(
+    capsys: Capture, *, is_terminal: bool, routine_lines: int
+) -> None:
+    running = "Reassigning: {} of 99 partitions done, about 3 min left."
+    paused = "Paused: broker 2 is down. ktui continues automatically. {} of 99 partitions done."
+    now = 0.0
+    with RunProgress(is_terminal=is_terminal, monotonic=lambda: now) as progress:
+        for step, text in enumerate([running] * 8 + [paused] * 3 + [running] * 2):
+            now = step * LOG_INTERVAL_S / 6
+            progress.report(ChangeProgress(ChangeStage.WAITING, text.format(step)))
+    err = capsys.readouterr().err
+    assert (err.count("ktui: Reassigning"), err.count("ktui: Paused")) == (routine_lines, 1)
+    assert err.count("\rReassigning") == (10 if is_terminal else 0)

@@ -1,0 +1,160 @@
+"""Balancing disks from the console: the form, planning, the running balance, and an unfinished one."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.changes.operations import balance
+from ktui.adapters.changes.operations.balance import BalanceDisks
+from ktui.adapters.changes.reassignments.batched.journal_file import open_journal
+from ktui.adapters.cluster.model import ClusterSnapshot, LogDirUsage
+from ktui.adapters.common import exit_hooks
+from ktui.tui.tty import terminal
+from ktui.tui.views.balance.running import RUNNING
+from tests.adapters.changes.uneven_cluster import UnevenCluster
+from tests.tui.harness import Console, console
+from tests.tui.scripted_feed import SilentPool
+
+
+@pytest.fixture(autouse=True)
+def exit_messages(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """Keep the exit hooks of each test apart, and collect what they print."""
+    printed: list[str] = []
+    monkeypatch.setattr(exit_hooks, "_HOOKS", [])
+    monkeypatch.setattr(terminal, "write_line", printed.append)
+    return printed
+
+
+@asynccontextmanager
+async def on_brokers(
+    cluster: UnevenCluster, snapshot: ClusterSnapshot | None = None, **settings: Any
+) -> AsyncIterator[Console]:
+    live = SimpleNamespace(operator=cluster.executor(poll_s=0.01), pool=SilentPool())
+    async with console(snapshot or cluster.snapshot(), cluster=live, **settings) as ui:
+        await ui.press("2")
+        yield ui
+
+
+async def see(ui: Console, text: str) -> None:
+    await ui.until(lambda: text in ui.text)
+
+
+async def open_plan(ui: Console, shown: str) -> None:
+    await ui.press("Z")
+    await see(ui, "Review plan")
+    await ui.press("ctrl+s")
+    await see(ui, shown)
+
+
+async def confirm(ui: Console) -> None:
+    await ui.type("yes")
+    await ui.press("enter")
+
+
+async def test_a_balance_is_drawn_and_runs_behind_the_reassignments_screen(exit_messages: list[str]) -> None:
+    cluster = UnevenCluster()
+    cluster.stall()
+    async with on_brokers(cluster) as ui:
+        await open_plan(ui, "Moves 3 partitions")
+        assert ui.line_with("++++").split()[-7:-1] == ["0", "0%", "2.9K", "38%", "2.9K", "38%"]
+        assert "limit 85%" in ui.text
+        await confirm(ui)
+        await ui.until(lambda: not ui.app.has_dialog and ui.app.page_stack.here.screen == "moves")
+        await ui.until(lambda: RUNNING[ui.feed].progress.startswith("Reassigning"))
+        await ui.pass_time(1)
+        await see(ui, "Reassigning: 0 of 3 partitions done")
+        await ui.press("Z")
+        await see(ui, "A balance is already running.")
+        cluster.unstall()
+        await see(ui, "Reassigned 3 partitions.")
+        await ui.pass_time(1)
+        await ui.until(lambda: "Balancing disks" not in ui.text and "unfinished" not in ui.text)
+    exit_hooks.run_exit_hooks()
+    assert (cluster.replica_counts(), cluster.throttles, exit_messages) == ([3, 3, 3, 3], {}, [])
+
+
+async def test_quitting_prints_how_to_continue_and_cancelling_ends_the_run(exit_messages: list[str]) -> None:
+    cluster = UnevenCluster()
+    cluster.stall()
+    async with on_brokers(cluster) as ui:
+        await open_plan(ui, "Moves 3 partitions")
+        await confirm(ui)
+        await ui.until(lambda: bool(cluster.copying) and not ui.app.has_dialog)
+        exit_hooks.run_exit_hooks()
+        exit_hooks.run_exit_hooks()
+        assert ["ktui partition balance --resume" in message for message in exit_messages] == [True]
+        await ui.command("cancel-balance")
+        await see(ui, "Cancels 3 moves in progress")
+        await confirm(ui)
+        await see(ui, "Cancelled the reassignment")
+        assert "another ktui process" not in ui.text
+    assert (cluster.replica_counts(), cluster.throttles, cluster.journal()) == ([4, 4, 4, 0], {}, None)
+
+
+async def test_an_unfinished_balance_is_announced_and_resumed() -> None:
+    cluster = UnevenCluster()
+    change = (await cluster.executor().plan(BalanceDisks())).change
+    assert isinstance(change, BalanceDisks)
+    assert change.journal is not None
+    async with open_journal(change.journal):
+        pass
+    async with on_brokers(cluster) as ui:
+        await see(ui, "Z resumes it")
+        await open_plan(ui, "Moves the remaining 3 partitions")
+        await confirm(ui)
+        await see(ui, "Reassigned 3 partitions.")
+    assert cluster.audit()[-1]["operation"] == "resume-balance"
+
+
+async def test_planning_shows_progress_and_escape_stops_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    has_ended = threading.Event()
+
+    def plan_forever(_layout: object, _goal: object, progress: Callable[[float], None]) -> None:
+        try:
+            while not has_ended.wait(0.005):
+                progress(0.4)
+        finally:
+            has_ended.set()
+
+    monkeypatch.setattr(balance, "plan_balance", plan_forever)
+    try:
+        async with on_brokers(UnevenCluster()) as ui:
+            await open_plan(ui, "Planning the balance: 40%")
+            await ui.press("escape")
+            await ui.until(lambda: has_ended.is_set() and "Review plan" in ui.text)
+    finally:
+        has_ended.set()
+
+
+async def test_a_full_disk_leads_to_a_plan_for_80_percent_which_may_have_nothing_to_do() -> None:
+    cluster = UnevenCluster()
+    snapshot = cluster.snapshot()
+    sizes = replace(snapshot.sizes, directories={1: (LogDirUsage("/data", None, 100, 8),)})
+    async with on_brokers(cluster, replace(snapshot, sizes=sizes)) as ui:
+        await ui.press("1")
+        assert "balance" in ui.app.dispatch.offered()
+        await ui.press("5")
+        await see(ui, "press Z to balance disks")
+        await open_plan(ui, "is more than 80% full")
+        await see(ui, "nothing to move")
+        assert "Type yes" not in ui.text
+
+
+async def test_marked_brokers_are_offered_as_destinations() -> None:
+    async with on_brokers(UnevenCluster()) as ui:
+        await ui.press("G", "space", "Z")
+        await see(ui, "Review plan")
+        assert ui.line_with("To brokers").split()[4] == "4"
+
+
+async def test_a_read_only_console_does_not_balance() -> None:
+    async with on_brokers(UnevenCluster(), is_read_only=True) as ui:
+        await ui.press("Z")
+        await see(ui, "This console is read-only.")

@@ -1,0 +1,85 @@
+"""Prints the plan of a balance as text or JSON, and saves it as a reassignment file."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+from ktui.adapters.changes.operations.balance import BalanceDisks
+from ktui.adapters.changes.operations.cancel_balance import CancelBalance
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.reassignments.balance_operation import estimate_seconds
+from ktui.adapters.changes.reassignments.reassignment_file import format_reassignment_file
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.model import BrokerUsage, Move
+from ktui.tui.cli.changes.drawing import print_disk_chart, print_drawing
+from ktui.tui.cli.printing import print_lines
+from ktui.tui.text.moves import move_lines
+from ktui.tui.text.sanitise import safe
+
+_MAX_LISTED_MOVES: Final = 10
+
+
+def print_plan(plan: ChangePlan, moves: Sequence[Move]) -> None:
+    """Print the largest moves, the disks and the summary, in that order, so that the summary stays on the screen."""
+    if moves:
+        print_drawing((*move_lines(moves, _MAX_LISTED_MOVES), ()))
+    if plan.disks:
+        print_disk_chart(plan)
+        print_lines(("",))
+    print_lines(map(safe, plan.facts))
+
+
+def plan_document(change: BalanceDisks | ResumeBalance | CancelBalance) -> dict[str, object]:
+    """Return the JSON of a plan. A saved balance has only its remaining moves, because its forecast is outdated."""
+    moves = change.moves
+    placement = change.placement if isinstance(change, BalanceDisks) else None
+    throttle = (
+        None if isinstance(change, CancelBalance) or change.journal is None else change.settings.throttle
+    )
+    return {
+        "brokers": [] if placement is None else [*map(_broker_document, placement.brokers)],
+        "moved_bytes": sum(move.moved_bytes or 0 for move in moves),
+        "reachable": None if placement is None else placement.reachable,
+        "why": None if placement is None else placement.why,
+        "moves": [*map(_move_document, moves)],
+        "throttle": throttle,
+        "estimated_s": None if throttle is None else round(estimate_seconds(moves, throttle), 1),
+        "notes": () if placement is None else placement.notes,
+    }
+
+
+def _broker_document(usage: BrokerUsage) -> dict[str, object]:
+    return {
+        "broker": usage.broker,
+        "rack": usage.rack,
+        "before_bytes": usage.before_bytes,
+        "peak_bytes": usage.peak_bytes,
+        "after_bytes": usage.after_bytes,
+        "capacity_bytes": usage.capacity_bytes,
+        "other_bytes": usage.other_bytes,
+    }
+
+
+def _move_document(move: Move) -> dict[str, object]:
+    topic, index = move.partition
+    return {
+        "topic": topic,
+        "partition": index,
+        "from": move.before,
+        "to": move.after,
+        "bytes": move.moved_bytes,
+    }
+
+
+def save_plan(path: Path, moves: Sequence[Move]) -> None:
+    """Write the moves in the format of kafka-reassign-partitions. Raises ConfigError if that fails."""
+    text = format_reassignment_file(
+        {move.partition: move.after for move in moves}, {move.partition: move.log_dirs for move in moves}
+    )
+    try:
+        path.write_text(text, encoding="utf-8")
+    except OSError as error:
+        raise ConfigError(f"Cannot save the plan to {path}: {error.strerror}. Nothing was changed.") from None

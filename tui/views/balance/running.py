@@ -1,0 +1,22 @@
+"""The balance that this process is running on each cluster."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final
+from weakref import WeakKeyDictionary
+
+from ktui.tui.console.feed import FeedPort
+
+
+@dataclass
+class RunningBalance:
+    """The status of a balance. The feed's thread writes it, and each update is a single assignment."""
+
+    progress: str = "Starting the balance."
+    is_cancelled: bool = False
+    """Whether the user has cancelled the balance from this console."""
+
+
+RUNNING: Final[WeakKeyDictionary[FeedPort, RunningBalance]] = WeakKeyDictionary()
+"""The balances by feed, which outlives its console while the user looks at other clusters."""
