@@ -158,7 +158,6 @@ WITHOUT_WORDS: Final = {
     "a group's members and lag",
     "the causes of consumer lag",
     "a topic's producers",
-    "a topic's hot keys and record sizes",
     "whether an open transaction is hanging",
 }
 """What is only missing: brokers do not tell that it is there."""
@@ -193,6 +192,16 @@ def test_what_is_seen_needs_the_right_of_its_row(guest: Guest, use: DataAccess) 
     if use.instead is not None:
         guest.rights.set((use.instead,))
         assert PROBES[use.what](guest) is None
+
+
+def test_hot_keys_need_read_but_not_the_topic_configs(guest: Guest) -> None:
+    guest.rights.set({DESCRIBE_TOPIC})
+    code, out, said = guest.run("topic", "keys", TOPIC, "--json")
+    assert (code, out) == (1, "")
+    assert f"Read on topic {TOPIC}" in said
+    guest.rights.set({READ_TOPIC})
+    found = json.loads(guest.run("topic", "keys", TOPIC, "--json")[1])
+    assert (found["null_key_share"], found["max_message_bytes"], found["compacted"]) == (1, None, None)
 
 
 def test_a_group_on_a_hidden_topic_is_not_said_to_keep_up(guest: Guest) -> None:

@@ -133,6 +133,14 @@ def test_who_writes_is_told_or_why_not(real: Real, topic: str) -> None:
         assert len(json.loads(told.stdout)["producers"]) == 1
 
 
+def test_keys_are_sampled_from_the_last_hour(real: Real, topic: str) -> None:
+    real.client.create(topic)
+    real.produce(topic, 1_000)
+    found = json.loads(real.done("topic", "keys", topic, "--json"))
+    assert (found["records_read"], found["null_keys"], found["window_s"]) == (1_000, 1_000, 3_600)
+    assert found["max_message_bytes"] > found["largest_batch_bytes"]
+
+
 def lag(real: Real, group: str) -> int:
     (told,) = json.loads(real.done("group", "describe", group, "--json"))["groups"]
     return int(told["lag"])
