@@ -185,3 +185,14 @@ async def test_keys_are_decoded_once_their_schema_has_loaded(samples: Sampler) -
         registry.add(7, {"type": "record", "name": "Key", "fields": [{"name": "id", "type": "long"}]})
         async with keys_console(schema_registry=registry.url) as ui:
             await show(ui, '{"id":42}')
+
+
+async def test_a_replay_takes_no_sample(samples: Sampler, monkeypatch: pytest.MonkeyPatch) -> None:
+    async with keys_console() as ui:
+        await ui.app.show_place(Location(ScreenName.TOPIC, "orders"))
+        view, state = ui.app.pages.view, ui.app.state
+        with monkeypatch.context() as patch:
+            patch.setattr(state, "player", object())
+            view._tabs["keys"].draw(state.snapshot.topics.get("orders"))
+        await ui.settle()
+        assert (view.tables["keys"].empty_text, samples.calls) == ("Keys are not recorded.", 0)
