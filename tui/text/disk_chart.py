@@ -51,7 +51,9 @@ def disk_chart(brokers: Sequence[BrokerUsage], limit: float, width: int) -> tupl
     bar_width = min(_MAX_BAR_WIDTH, max(_MIN_BAR_WIDTH, width - name_width - 2 - len(_STAGES) * figure_width))
     largest = max(usage.peak_bytes for usage in brokers)
     bars = [_bar(usage, limit, bar_width, largest) for usage in ordered]
-    titles = "".join(stage.rjust(figure_width) for stage in _STAGES)
+    titles = "".join(
+        f"{stage} ".rjust(figure_width) if has_sizes else stage.rjust(figure_width) for stage in _STAGES
+    )
     header = f"{'BROKER':>{name_width}}  {'DISK' if has_sizes else 'DATA':<{bar_width}}{titles}"
     rows = (
         line(f"{usage.broker:>{name_width}}  ", *_merge(bar), *_figures(usage, limit, has_sizes=has_sizes))

@@ -26,7 +26,7 @@ def move_lines(moves: Sequence[Move], most: int) -> tuple[Line, ...]:
     width = max(len("REPLICAS"), *(len(replicas) for _, replicas, _ in rows))
     rest = len(moves) - len(rows)
     return (
-        line(TextRun(f"COPIES  {'REPLICAS':<{width}}  PARTITION", Tone.TITLE)),
+        line(TextRun(f"  SIZE  {'REPLICAS':<{width}}  PARTITION", Tone.TITLE)),
         *(line(f"{copied:>6}  {replicas:<{width}}  {name}") for copied, replicas, name in rows),
         *((line(TextRun(f"and {counted(rest, 'smaller move')}", Tone.MUTED)),) if rest else ()),
     )

@@ -177,11 +177,7 @@ def _facts(change: BalanceDisks, placement: PlacementPlan) -> Iterator[str]:
     elif not placement.reachable:
         yield "Nothing to move: no possible move gets closer to the goal."
     elif change.below is not None:
-        yield f"Nothing to move: no disk {_scope(placement)}is more than {100 * change.below:g}% full."
+        scope = "shown" if all(usage.capacity_bytes for usage in placement.brokers) else "of known size"
+        yield f"Nothing to move: no disk {scope} is more than {100 * change.below:g}% full."
     else:
         yield "Nothing to move: the brokers shown are balanced."
-
-
-def _scope(placement: PlacementPlan) -> str:
-    """Return the words that limit a claim about disk usage to the disks whose size is known."""
-    return "shown " if all(usage.capacity_bytes for usage in placement.brokers) else "of known size "

@@ -41,7 +41,6 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
     change = CancelBalance
     uses = (DocumentedChange("cancel a balance", "partition balance --cancel", *BALANCE_PERMISSIONS),)
     done = "changed"
-    action = "Cancel balance"
 
     def topics(self, change: CancelBalance) -> Collection[str]:
         """Return the topics that have a move in progress or a throttle. The pending moves are only dropped."""

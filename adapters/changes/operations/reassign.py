@@ -213,6 +213,7 @@ class ReassignOperation(Operation[Reassign]):
                 *_down_broker_warnings(change, down),
                 *_throttle_warnings(change, _involved_brokers(change, current), throttled, busy),
             ),
+            disks=() if change.placement is None else change.placement.brokers,
         )
 
     def parameters(self, plan: ChangePlan, change: Reassign) -> Mapping[str, object]:

@@ -34,7 +34,7 @@ BALANCE_PERMISSIONS: Final = (
     PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
     PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
 )
-UNDO: Final = "Cancel the balance, or reassign with the rollback file that it saves."
+UNDO: Final = "Cancel the balance, or reassign with its rollback file."
 _MAX_AUDITED_TOPICS: Final = 20
 _LOW_THROTTLE: Final = 100_000
 """The rate in bytes per second below which the user may have forgotten a unit."""

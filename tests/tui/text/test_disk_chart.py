@@ -27,7 +27,7 @@ def draw(brokers: Sequence[BrokerUsage], width: int = 65, limit: float = 0.85) -
 
 def test_each_stage_is_drawn_to_scale_with_its_figures() -> None:
     assert draw([usage(2, 0, 50, 40), usage(1, 80, 80, 40, other=10)]) == [
-        "BROKER  DISK                       BEFORE        PEAK       AFTER",
+        "BROKER  DISK                      BEFORE        PEAK       AFTER",
         "     1  ::########-------|-..   80G  90%!   80G  90%!   40G  50%",
         "     2  ++++++++~~.......|...     0   0%    50G  50%    40G  40%",
         ": other files  # stays  + added  - freed  ~ peak only",

@@ -154,6 +154,15 @@ async def test_marked_brokers_are_offered_as_destinations() -> None:
         assert ui.line_with("To brokers").split()[4] == "4"
 
 
+async def test_the_plan_of_a_drain_has_the_same_chart() -> None:
+    async with on_brokers(UnevenCluster(), size=(160, 45)) as ui:
+        await ui.press("M")
+        await see(ui, "Review plan")
+        await ui.press("ctrl+s")
+        await see(ui, "limit 85%")
+        assert ui.line_with(" 1  -----").split()[-7:-1] == ["3.9K", "50%", "3.9K", "50%", "0", "0%"]
+
+
 async def test_a_read_only_console_does_not_balance() -> None:
     async with on_brokers(UnevenCluster(), is_read_only=True) as ui:
         await ui.press("Z")

@@ -72,7 +72,8 @@ async def show_plan(operator: ChangeExecutor, change: Change, *, then: str) -> i
     plan = await operator.plan(change)
     for fact in plan.facts:
         print_message(fact)
-    print_disk_chart(plan)
+    if sys.stdout.isatty():  # Scripts read one line per partition from a reassignment plan.
+        print_disk_chart(plan)
     print_plan_notes(operator, plan, then=then)
     return ExitCode.DONE
 
