@@ -1,0 +1,281 @@
+"""Batched reassignments on real brokers, with faults, checked by independent clients and on the disks."""
+
+from __future__ import annotations
+
+import json
+import random
+import re
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final
+
+import pytest
+
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.placement.model import Move
+from ktui.adapters.sandbox import storage
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.properties import server_properties
+from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
+from tests.benchmarks.peers.tools import kafka_tools
+from tests.integration.real import Real
+from tests.support.clients.independent import PlainZooKeeper, wait_until
+from tests.support.clients.ledger import Ledger
+from tests.support.figures import Report
+from tests.support.patience import SERVER_PATIENCE_S
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+MB: Final = 1_000_000
+PATIENT: Final = {
+    "replica.lag.time.max.ms": "30000",
+    "broker.session.timeout.ms": "9000",
+    "zookeeper.session.timeout.ms": "9000",
+    "initial.broker.registration.timeout.ms": "120000",
+}
+"""With the sandbox's short timeouts, a busy machine loses replicas and brokers that nobody touched."""
+RUN_S: Final = 4 * SERVER_PATIENCE_S
+NO_LIMIT: Final = ("--limit", "100")
+"""The brokers share the disk of the machine, however full that is."""
+Assignment = Mapping[tuple[str, int], tuple[int, ...]]
+
+
+@contextmanager
+def own_cluster(mode: SandboxMode, brokers: int, folder: Path) -> Iterator[Real]:
+    sandbox = Sandbox(SandboxSpec(mode, folder / "cluster", brokers, 1, PATIENT), is_guarded=True)
+    try:
+        sandbox.up()
+        yield Real.of(sandbox, folder)
+    finally:
+        sandbox.down(deletes_data=True, at_once=True)
+
+
+@dataclass
+class Running:
+    """A ktui process whose output goes to a file."""
+
+    process: subprocess.Popen[bytes]
+    log: Path
+
+    @property
+    def output(self) -> str:
+        return self.log.read_text()
+
+    def wait_for(self, pattern: str) -> None:
+        wait_until(lambda: self.process.poll() is not None or re.search(pattern, self.output), RUN_S, pattern)
+        assert re.search(pattern, self.output), self.output
+
+    def end(self, number: int) -> int:
+        self.process.send_signal(number)
+        return self.process.wait(SERVER_PATIENCE_S)
+
+
+@contextmanager
+def running(real: Real, *words: str) -> Iterator[Running]:
+    command = [sys.executable, "-m", "ktui", "partition", *words, "-b", real.cluster.bootstrap_servers]
+    log = real.state / f"ktui-{len(list(real.state.glob('*.log')))}.log"
+    with log.open("wb") as file, subprocess.Popen(command, env=real.env, stdout=file, stderr=file) as process:
+        try:
+            yield Running(process, log)
+        finally:
+            process.kill()
+            sys.stdout.write(f"$ ktui partition {' '.join(words)}\n{log.read_text()}")
+
+
+def assignment(real: Real) -> Assignment:
+    return {key: seen.replicas for key, seen in real.client.look().partitions.items()}
+
+
+def bytes_on_disk(real: Real, brokers: int) -> list[int]:
+    """Return the size of each broker's log segments, without those of deleted replicas."""
+    folders = [real.state / "cluster" / "data" / f"broker-{broker + 1}" for broker in range(brokers)]
+    return [
+        sum(log.stat().st_size for log in folder.glob("[a-z]*-*[0-9]/*.log") if "." not in log.parent.name)
+        for folder in folders
+    ]
+
+
+def throttles(real: Real) -> dict[str, str]:
+    """Return the throttle configs of all brokers and topics, as librdkafka reads them."""
+    on_topics = {
+        f"{topic} {key}": value
+        for topic in real.client.look().topics
+        for key, value in real.client.settings(topic).items()
+        if "throttled" in key
+    }
+    return real.throttles() | on_topics
+
+
+def journals(real: Real) -> list[Path]:
+    return list((real.state / "ktui" / "reassignments").glob("*.json"))
+
+
+def progress(real: Real) -> tuple[int, int]:
+    """Return the number of moves that the journal shows as done, and as in flight."""
+    documents = [json.loads(path.read_text()) for path in journals(real)]
+    return next(((len(one["done"]), len(one["in_flight"])) for one in documents), (0, 0))
+
+
+def rollback_file(real: Real) -> tuple[Path, Assignment]:
+    (path,) = (real.state / "ktui" / "rollbacks").iterdir()
+    rows = json.loads(path.read_text())["partitions"]
+    return path, {(row["topic"], row["partition"]): tuple(row["replicas"]) for row in rows}
+
+
+def fill(real: Real, ledger: Ledger, topic: str, replicas: Sequence[list[int]], size: int) -> None:
+    """Create a topic that holds `size` bytes of records in partitions of uneven sizes."""
+    real.client.create(topic, assignment=list(replicas))
+    chance = random.Random(topic)
+    weights = [chance.uniform(1, 3) for _ in replicas]
+    for index, weight in enumerate(weights):
+        ledger.fill(topic, index, round(size * weight / sum(weights)))
+
+
+def survive_faults(real: Real) -> None:
+    """Balance while a broker is killed and restarted, and ktui is killed and resumed."""
+    pace = ("--throttle", "6M", "--max-moves", "2", *NO_LIMIT)
+    with running(real, "balance", *pace, "--execute") as first:
+        wait_until(lambda: progress(real)[0] >= 2 or first.process.poll() is not None, RUN_S, "two moves")
+        real.cluster.inject_fault(FaultAction.KILL, "broker-2")
+        first.wait_for("Paused: broker 2 is down")
+        started = sum(progress(real))
+        assert real.ktui("partition", "balance", "--resume").stderr.count("another ktui process") == 1
+        assert sum(progress(real)) == started
+        real.cluster.inject_fault(FaultAction.RESTART, "broker-2")
+        wait_until(lambda: sum(progress(real)) > started, RUN_S, "the run continues by itself")
+        assert first.end(signal.SIGKILL) == -signal.SIGKILL
+    assert progress(real)[1]
+    assert "6000000" in throttles(real).values()
+    with running(real, "balance", "--resume", "--throttle", "8M") as second:
+        wait_until(lambda: "8000000" in real.throttles().values(), SERVER_PATIENCE_S, "the new throttle")
+        assert second.process.wait(RUN_S) == 0
+
+
+@pytest.mark.kraft
+def test_a_balance_survives_the_death_of_a_broker_and_of_ktui(tmp_path: Path, report: Report) -> None:
+    topics, pairs = ("orders", "clicks"), [[1, 2], [2, 3], [3, 1], [2, 1], [3, 2], [1, 3]] * 4
+    with own_cluster(SandboxMode.KRAFT, 4, tmp_path) as real:
+        ledger = Ledger(real.cluster.bootstrap_servers)
+        for topic in topics:
+            fill(real, ledger, topic, pairs, 501 * MB)
+        fill(real, ledger, "small", [[4, 2]], 2 * MB)
+        filled, sizes_before = len(ledger.acknowledged), bytes_on_disk(real, 4)
+        partitions = [(topic, index) for topic in topics for index in range(len(pairs))]
+        with ledger.consuming("live", (*topics, "small")) as live, ledger.producing(partitions, 100):
+            wait_until(lambda: len(live) >= filled, RUN_S, "the consumer has caught up")
+            before, began_at = assignment(real), time.monotonic()
+            survive_faults(real)
+            report("balance with faults", f"{time.monotonic() - began_at:.0f} s")
+        with ledger.consuming("afterwards", (*topics, "small")) as stored:
+            pass
+        assert (ledger.failures, ledger.missing_from(live), ledger.missing_from(stored)) == ([], [], [])
+        assert len(ledger.acknowledged) > filled + 1_000
+        assert (throttles(real), journals(real)) == ({}, [])
+        after, sizes = assignment(real), bytes_on_disk(real, 4)
+        assert rollback_file(real)[1] == {key: before[key] for key in before if after[key] != before[key]}
+        assert all(len(replicas) == len(before[key]) for key, replicas in after.items())
+        assert sum(sizes) >= sum(sizes_before) > 2_000 * MB
+        assert max(sizes) <= 1.05 * sum(sizes) / 4
+        report("MB per broker", f"{[n // MB for n in sizes_before]} to {[n // MB for n in sizes]}")
+        report("moved partitions", str(len(rollback_file(real)[1])))
+        report(
+            "records", f"{len(ledger.acknowledged):,}, of which {len(ledger.acknowledged) - filled:,} live"
+        )
+
+
+@pytest.mark.zookeeper
+def test_a_balance_survives_a_controller_change_and_kafka_rolls_it_back(tmp_path: Path) -> None:
+    earlier = {"1 follower.replication.throttled.rate": "900000000"}
+    with own_cluster(SandboxMode.ZOOKEEPER, 3, tmp_path) as real:
+        fill(real, Ledger(real.cluster.bootstrap_servers), "orders", [[1, 2], [2, 1]] * 6, 90 * MB)
+        real.done("config", "set", "--broker", "1", "follower.replication.throttled.rate=900000000")
+        before = assignment(real)
+        with running(real, "balance", "--throttle", "2M", "--max-moves", "1", *NO_LIMIT, "--execute") as run:
+            wait_until(lambda: progress(real)[0] or run.process.poll() is not None, RUN_S, "the first move")
+            with PlainZooKeeper(real.cluster.zookeeper or "") as zookeeper:
+                controller = zookeeper.controller()
+            assert controller is not None
+            real.cluster.inject_fault(FaultAction.KILL, f"broker-{controller[0]}")
+            run.wait_for(f"Paused: broker {controller[0]} is down")
+            real.cluster.inject_fault(FaultAction.RESTART, f"broker-{controller[0]}")
+            assert run.process.wait(RUN_S) == 0
+        sizes = bytes_on_disk(real, 3)
+        assert max(sizes) <= 1.1 * sum(sizes) / 3
+        assert (throttles(real), journals(real)) == (earlier, [])
+        tool = (
+            *kafka_tools(lambda _: None).words,
+            "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
+        )
+        options = ("--bootstrap-server", real.cluster.bootstrap_servers, "--reassignment-json-file")
+        subprocess.run([*tool, *options, rollback_file(real)[0], "--execute"], timeout=RUN_S, check=True)
+        wait_until(lambda: assignment(real) == before, SERVER_PATIENCE_S, "the original assignment")
+
+
+@pytest.mark.kraft
+def test_a_throttle_that_is_too_low_is_reported_and_the_run_can_be_cancelled(tmp_path: Path) -> None:
+    with own_cluster(SandboxMode.KRAFT, 2, tmp_path) as real:
+        ledger = Ledger(real.cluster.bootstrap_servers)
+        fill(real, ledger, "orders", [[1], [1]], 60 * MB)
+        before, moves = assignment(real), ("--assignment", "orders:0=2", "--assignment", "orders:1=2")
+        with (
+            ledger.producing([("orders", 0)], 500),
+            running(real, "reassign", *moves, "--throttle", "10k", "--max-moves", "1", "--execute") as run,
+        ):
+            run.wait_for("The throttle is too low for the moves to broker 2 ever to finish")
+            assert run.end(signal.SIGINT) != 0
+            assert re.search("Interrupted.*--resume.*--cancel", run.output)
+        with running(real, "balance", "--resume") as run:
+            run.wait_for("Reassigning: 0 of 2")
+            assert "Cancelled the reassignment after 0 of 2" in real.done("partition", "balance", "--cancel")
+            run.wait_for("another ktui process is cancelling the run")
+        wait_until(lambda: assignment(real) == before, SERVER_PATIENCE_S, "the original assignment")
+        assert (throttles(real), journals(real)) == ({}, [])
+
+
+def add_log_directory(real: Real, name: str, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Restart a broker with a second log directory, which the sandbox has no option for, and return it."""
+    first, second = (real.state / "cluster" / "data" / folder for folder in (name, f"{name}-second"))
+
+    def with_second(*args: Any) -> str:
+        return server_properties(*args).replace(f"log.dirs={first}\n", f"log.dirs={first},{second}\n")
+
+    second.mkdir()
+    meta = re.sub(r"directory\.id=.*", "directory.id=c2Vjb25kLWRpcmVjdG9yeQ", (first / "meta.properties").read_text())
+    (second / "meta.properties").write_text(meta)
+    monkeypatch.setattr(storage, "server_properties", with_second)
+    real.cluster.inject_fault(FaultAction.RESTART, name)
+    return second
+
+
+@pytest.mark.parametrize("mode", list(SandboxMode))
+async def test_new_replicas_go_to_the_named_log_directory(tmp_path: Path, mode: SandboxMode, monkeypatch: pytest.MonkeyPatch) -> None:
+    with own_cluster(mode, 2, tmp_path) as real:
+        second = add_log_directory(real, "broker-2", monkeypatch)
+        fill(real, Ledger(real.cluster.bootstrap_servers), "orders", [[1]] * 4, 4 * MB)
+        # Left to itself, the broker would alternate between its directories.
+        moves = [Move(("orders", index), (1,), (2, 1), MB, {2: str(second)}) for index in range(4)]
+        async with real.operator() as executor:
+            cluster_id = (await executor.admin.identity()).cluster_id
+            journal = MoveJournal.create(tmp_path, cluster_id, moves, BatchSettings(10 * MB, 1.0, 2))
+            evidence = await run_moves(
+                ApplyContext(executor.admin, WaitPolicy(), 10, lambda _: None), journal
+            )
+        assert (evidence.done, evidence.is_whole) == ("Reassigned 4 partitions.", True)
+        assert sorted(path.name for path in second.glob("orders-*")) == [
+            f"orders-{index}" for index in range(4)
+        ]
+        wait_until(
+            lambda: {seen.leader for seen in real.client.topic("orders").values()} == {2},
+            SERVER_PATIENCE_S,
+            "the new preferred leaders",
+        )
+        assert throttles(real) == {}
