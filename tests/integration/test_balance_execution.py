@@ -249,7 +249,9 @@ def add_log_directory(real: Real, name: str, monkeypatch: pytest.MonkeyPatch) ->
         return server_properties(*args).replace(f"log.dirs={first}\n", f"log.dirs={first},{second}\n")
 
     second.mkdir()
-    meta = re.sub(r"directory\.id=.*", "directory.id=c2Vjb25kLWRpcmVjdG9yeQ", (first / "meta.properties").read_text())
+    meta = re.sub(
+        r"directory\.id=.*", "directory.id=c2Vjb25kLWRpcmVjdG9yeQ", (first / "meta.properties").read_text()
+    )
     (second / "meta.properties").write_text(meta)
     monkeypatch.setattr(storage, "server_properties", with_second)
     real.cluster.inject_fault(FaultAction.RESTART, name)
@@ -257,7 +259,9 @@ def add_log_directory(real: Real, name: str, monkeypatch: pytest.MonkeyPatch) ->
 
 
 @pytest.mark.parametrize("mode", list(SandboxMode))
-async def test_new_replicas_go_to_the_named_log_directory(tmp_path: Path, mode: SandboxMode, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_new_replicas_go_to_the_named_log_directory(
+    tmp_path: Path, mode: SandboxMode, monkeypatch: pytest.MonkeyPatch
+) -> None:
     with own_cluster(mode, 2, tmp_path) as real:
         second = add_log_directory(real, "broker-2", monkeypatch)
         fill(real, Ledger(real.cluster.bootstrap_servers), "orders", [[1]] * 4, 4 * MB)

@@ -46,6 +46,7 @@ SHARDS: Final = {
         "may_stop may_stop_is_true may_stop_topologies round_of_restarts zookeeper_outage"
     ),
     "incidents": integration("elect_unclean hanging_transactions log_levels"),
+    "balance": integration("balance*"),
     "random-faults": integration("may_stop_under_random_faults"),
     "watch": integration("watch_*"),
     "sandbox": integration("first_run manners sandbox* twelve_jobs"),

@@ -1,11 +1,14 @@
 """Reassigns partitions to other brokers, with an optional throttle that is removed when the last reassignment
-completes.
+completes. All partitions start at once, unless the moves per broker are limited.
 """
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
@@ -20,10 +23,15 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
-from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
-from ktui.adapters.changes.reassignments.batched.requests import name_log_dirs
+from ktui.adapters.changes.reassignments.batched.disks import read_disks
+from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import find_journal, unfinished_run_error
+from ktui.adapters.changes.reassignments.batched.outcome import interruption_text
+from ktui.adapters.changes.reassignments.batched.requests import name_log_dirs, send_reassignments
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
 from ktui.adapters.changes.reassignments.completion import explain_misplaced, wait_for_reassignments
 from ktui.adapters.changes.reassignments.copy_size import copy_warnings
 from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
@@ -35,6 +43,12 @@ from ktui.adapters.changes.reassignments.request import (
     REASSIGN_FIELDS,
     ReassignmentRequest,
 )
+from ktui.adapters.changes.reassignments.rollback import (
+    new_rollback_path,
+    original_replicas,
+    rollback_note,
+    save_rollback_file,
+)
 from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
     ThrottleStatus,
@@ -44,7 +58,6 @@ from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.alter_reassignments import alter_reassignments
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import (
@@ -56,11 +69,11 @@ from ktui.adapters.common.errors import (
     RequestError,
 )
 from ktui.adapters.parsing.fields import Values
-from ktui.adapters.placement.model import DEFAULT_LIMIT, PlacementPlan, Replicas
+from ktui.adapters.placement.model import DEFAULT_LIMIT, Move, PlacementPlan, Replicas
 from ktui.frozen import frozen
 
 MAX_REASSIGNED_PARTITIONS: Final = 1_000
-"""The maximum number of partitions per reassignment, so that a person can still review the plan."""
+"""The maximum number of partitions that may start at once."""
 _MAX_PLAN_LINES: Final = 400
 _GIGABYTE: Final = 1_000_000_000
 _LOW_THROTTLE: Final = 100_000
@@ -86,6 +99,15 @@ class Reassign(Change):
     """The replicas of each partition when the plan was made."""
     placement: PlacementPlan | None = None
     """The planner's result, with its notes and log directories, unless the user chose the brokers."""
+    moves_per_broker: int | None = None
+    """The number of moves that may run to or from each broker at once, or None to start all together."""
+    limit: float = DEFAULT_LIMIT
+    """The disk limit with which `placement` was planned."""
+    original: Mapping[TopicPartition, Replicas] | None = None
+    """The content of the rollback file. Set during planning, like the following fields."""
+    rollback_path: Path | None = None
+    journal: MoveJournal | None = None
+    """The batched run that applying the plan starts, if the moves per broker are limited."""
 
 
 class ReassignOperation(Operation[Reassign]):
@@ -114,17 +136,23 @@ class ReassignOperation(Operation[Reassign]):
             raise ConfigError("--limit requires --from-broker or --replication-factor.")
         if wanted.factor is not None and not wanted.topics:
             raise ConfigError("To change the replication factor, specify at least one topic.")
-        return Reassign({}, values["throttle"], wanted=wanted)
+        return Reassign(
+            {}, values["throttle"], wanted=wanted, moves_per_broker=values.get("moves_per_broker")
+        )
 
     def check(self, change: Reassign) -> None:
         """Raise ConfigError if there are no moves or too many, or if the throttle or a replica list is invalid."""
         if not change.moves and change.drained is None and change.wanted is EMPTY_REASSIGNMENT_REQUEST:
             raise ConfigError(_NOTHING_TO_REASSIGN)
-        if len(change.moves) > MAX_REASSIGNED_PARTITIONS:
+        if change.moves_per_broker is not None and not change.waits:
+            raise ConfigError(
+                "--max-moves and --no-wait cannot be used together, because ktui starts each move."
+            )
+        if change.moves_per_broker is None and len(change.moves) > MAX_REASSIGNED_PARTITIONS:
             raise ConfigError(
                 f"At most {MAX_REASSIGNED_PARTITIONS:,} partitions can be reassigned at once, "
                 f"not {len(change.moves):,}. Reassign "
-                "a few topics at a time."
+                "a few topics at a time, or limit the moves per broker with --max-moves."
             )
         if change.throttle is not None and change.throttle < 1:
             raise ConfigError(f"The throttle must be at least 1 byte per second, not {change.throttle}.")
@@ -154,13 +182,13 @@ class ReassignOperation(Operation[Reassign]):
     def command_args(self, change: Reassign) -> tuple[str, ...]:
         moves = (f"{topic}:{index}={':'.join(map(str, new))}" for (topic, index), new in change.moves.items())
         throttle = () if change.throttle is None else ("--throttle", str(change.throttle))
-        return (
-            "partition",
-            "reassign",
-            *(word for move in moves for word in ("--move", move)),
-            *throttle,
-            "--execute",
+        pace = () if change.moves_per_broker is None else ("--max-moves", str(change.moves_per_broker))
+        assignments = (
+            ("--reassignment-json-file", "FILE")
+            if len(change.moves) > MAX_REASSIGNED_PARTITIONS
+            else (word for move in moves for word in ("--move", move))
         )
+        return ("partition", "reassign", *assignments, *throttle, *pace, "--execute")
 
     def kafka_command_args(self, change: Reassign) -> tuple[str, ...]:
         throttle = () if change.throttle is None else ("--throttle", str(change.throttle))
@@ -176,15 +204,7 @@ class ReassignOperation(Operation[Reassign]):
         if not change.moves:
             raise _nothing_to_reassign_error(hidden)
         current = await fetch_replicas(context.admin, change.moves)
-        down = sorted(
-            {broker for new in change.moves.values() for broker in new} - context.identity.brokers.keys()
-        )
-        new_and_down = [
-            b for b in down if any(b in new and b not in current[key] for key, new in change.moves.items())
-        ]
-        if new_and_down:
-            text = f"Nothing was reassigned: {brokers_with_verb(new_and_down)} not up and cannot receive replicas."
-            raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
+        down = _down_brokers(context, change, current)
         running = await best_effort(fetch_reassignments(context.admin, context.target.timeout_s))
         throttled = (
             await best_effort(fetch_throttle_status(context.admin, ()))
@@ -192,12 +212,13 @@ class ReassignOperation(Operation[Reassign]):
             else UNKNOWN
         )
         busy = frozenset() if running is UNKNOWN else involved_brokers(running.values())
+        original = original_replicas(current, unknown_to_none(running) or {})
         return PlanDraft(
-            replace(change, before=current),
+            await _with_files(context, replace(change, before=current), original),
             request="AlterPartitionReassignments: "
             f"{format_count(len(change.moves), 'partition')}{_throttle_suffix(change)}",
-            undo="While the reassignment is running, cancel it. After it completes, reassign the partitions to "
-            "their previous brokers, shown to the left of the arrows.",
+            undo="While the reassignment is running, cancel it. After it completes, reassign with the rollback "
+            "file that ktui saves.",
             facts=tuple(_plan_lines(change, current)),
             warnings=(
                 *(() if hidden is None else (hidden.sentence,)),
@@ -217,9 +238,17 @@ class ReassignOperation(Operation[Reassign]):
         )
 
     def parameters(self, plan: ChangePlan, change: Reassign) -> Mapping[str, object]:
-        """Return the new replica assignments and the throttle for the audit log."""
-        moves = {f"{topic}-{index}": list(new) for (topic, index), new in change.moves.items()}
-        return {"moves": moves, "throttle": change.throttle}
+        """Return the new assignments, up to a limit, the throttle and the rollback file for the audit log."""
+        listed = list(change.moves.items())[:MAX_REASSIGNED_PARTITIONS]
+        parameters = {
+            "moves": {f"{topic}-{index}": list(new) for (topic, index), new in listed},
+            "throttle": change.throttle,
+            "rollback_file": str(change.rollback_path),
+        }
+        if change.journal is None:
+            return parameters
+        run = {"run": change.journal.run_id, "partitions": len(change.moves)}
+        return {**parameters, **run, "moves_per_broker": change.moves_per_broker}
 
     async def recheck(self, admin: AdminClient, change: Reassign) -> None:
         """Raise RequestError if any partition's replicas have changed since planning."""
@@ -228,6 +257,8 @@ class ReassignOperation(Operation[Reassign]):
 
     def interruption_message(self, change: Reassign, stage: ChangeStage) -> str:
         """Return the interruption message, with a reminder if a throttle may still be in place."""
+        if change.journal is not None:
+            return interruption_text(stage)
         message = super().interruption_message(change, stage)
         return (
             message
@@ -236,6 +267,24 @@ class ReassignOperation(Operation[Reassign]):
         )
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Reassign) -> ChangeEvidence:
+        if change.journal is not None:
+            return await _run_in_batches(context, change, change.journal)
+        path = change.rollback_path
+        assert path is not None
+        assert change.original is not None
+        await asyncio.to_thread(save_rollback_file, path, change.original)
+        try:
+            evidence = await self._start_together(context, plan, change)
+        except AdapterError:
+            with contextlib.suppress(OSError):  # Nothing was reassigned, so there is nothing to roll back.
+                path.unlink()
+            raise
+        return replace(evidence, notes=(*evidence.notes, rollback_note(path)))
+
+    async def _start_together(
+        self, context: ApplyContext, plan: ChangePlan, change: Reassign
+    ) -> ChangeEvidence:
+        """Throttle and start all reassignments in one request, and wait for them unless told not to."""
         current = await fetch_replicas(context.admin, change.moves)
         throttle = ReassignmentThrottle(context.admin, current, change.moves, context.timeout_s)
         await _name_log_dirs(context, change)
@@ -243,7 +292,7 @@ class ReassignOperation(Operation[Reassign]):
         try:
             if change.throttle is not None:
                 await throttle.apply(change.throttle)
-            results, lost = await self._send(context, change)
+            results, lost = await context.await_response(send_reassignments(context, change.moves))
             rejected = (
                 {} if results is None else {key: result for key, result in results.items() if result.code}
             )
@@ -265,19 +314,77 @@ class ReassignOperation(Operation[Reassign]):
             evidence = _started_evidence(change, len(accepted), lost)
         return replace(evidence, is_whole=evidence.is_whole and not rejected, notes=(*notes, *evidence.notes))
 
-    async def _send(
-        self, context: ApplyContext, change: Reassign
-    ) -> tuple[dict[TopicPartition, ChangeResult] | None, str | None]:
-        """Send AlterPartitionReassignments, and return the results or the reason why the response was lost."""
-        moves: dict[str, dict[int, Replicas | None]] = {}
-        for (topic, index), new in change.moves.items():
-            moves.setdefault(topic, {})[index] = new
-        timeout_s = context.timeout_s * SERVER_TIMEOUT_FRACTION
-        return await context.await_response(
-            context.admin.client.on_controller(
-                lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
-            )
+
+def _down_brokers(
+    context: PlanContext, change: Reassign, current: Mapping[TopicPartition, Replicas]
+) -> list[int]:
+    """Return the target brokers that are down. Raises RequestError if one of them would receive a replica."""
+    down = sorted(
+        {broker for new in change.moves.values() for broker in new} - context.identity.brokers.keys()
+    )
+    new_and_down = [
+        b for b in down if any(b in new and b not in current[key] for key, new in change.moves.items())
+    ]
+    if new_and_down:
+        text = (
+            f"Nothing was reassigned: {brokers_with_verb(new_and_down)} not up and cannot receive replicas."
         )
+        raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
+    return down
+
+
+async def _with_files(
+    context: PlanContext, change: Reassign, original: Mapping[TopicPartition, Replicas]
+) -> Reassign:
+    """Return the change with its rollback file and any journal. Neither is saved before the plan is applied.
+
+    Raises RequestError if the change is batched and the cluster has an unfinished run.
+    """
+    if change.moves_per_broker is None:
+        return replace(change, original=original, rollback_path=new_rollback_path(context.state_folder))
+    cluster_id = context.identity.cluster_id
+    if (unfinished := await asyncio.to_thread(find_journal, context.state_folder, cluster_id)) is not None:
+        raise unfinished_run_error(unfinished)
+    moves = [Move(key, original[key], new, None) for key, new in change.moves.items()]
+    disks = await read_disks(context.admin, moves, context.identity.brokers)
+    log_dirs = {
+        move.partition: move.log_dirs for move in (change.placement.moves if change.placement else ())
+    }
+    # Brokers that the user chose are only protected from a full disk.
+    settings = BatchSettings(
+        change.throttle, change.limit if change.placement else 1.0, change.moves_per_broker
+    )
+    journal = MoveJournal.create(
+        context.state_folder,
+        cluster_id,
+        (
+            replace(move, size=disks.size_of(move), log_dirs=log_dirs.get(move.partition, {}))
+            for move in moves
+        ),
+        settings,
+    )
+    return replace(change, original=original, rollback_path=journal.rollback_path, journal=journal)
+
+
+async def _run_in_batches(context: ApplyContext, change: Reassign, journal: MoveJournal) -> ChangeEvidence:
+    """Run the moves a few at a time, and check that a drained broker holds nothing that the plan missed."""
+    evidence = await run_moves(context, journal)
+    return await _with_hidden_replicas(context, change, evidence) if evidence.is_seen else evidence
+
+
+async def _with_hidden_replicas(
+    context: ApplyContext, change: Reassign, evidence: ChangeEvidence
+) -> ChangeEvidence:
+    """Add a note to the evidence if a drained broker may still hold replicas that the principal cannot see."""
+    if change.drained is None:
+        return evidence
+    moved = {topic for topic, _ in change.moves}
+    hidden = await check_hidden_replicas(context.admin, change.drained, moved.__contains__)
+    if hidden is None:
+        return evidence
+    return replace(
+        evidence, is_whole=evidence.is_whole and hidden.is_down, notes=(*evidence.notes, hidden.sentence)
+    )
 
 
 async def _name_log_dirs(context: ApplyContext, change: Reassign) -> None:
@@ -320,23 +427,17 @@ async def _wait_for_completion(
         text = "The reassignments are no longer running, but the current replica assignments cannot be read."
         # An accepted reassignment may have been cancelled since.
         return ChangeEvidence(text, False, notes=removal.notes)
-    hidden, moved = None, {topic for topic, _ in change.moves}
-    if change.drained is not None:
-        hidden = await check_hidden_replicas(context.admin, change.drained, moved.__contains__)
     text = f"Reassigned {format_count(len(accepted) - len(incomplete), 'partition')}."
-    return ChangeEvidence(
+    evidence = ChangeEvidence(
         lost,
         not incomplete,
         done=text,
         unknown="It is unknown whether the partitions will be reassigned: no reassignment is in progress.",
         unseen=text,
-        is_whole=not removal.is_left and (hidden is None or hidden.is_down),
-        notes=(
-            *removal.notes,
-            *(() if hidden is None else (hidden.sentence,)),
-            *(() if lost else explain_misplaced(incomplete)),
-        ),
+        is_whole=not removal.is_left,
+        notes=(*removal.notes, *(() if lost else explain_misplaced(incomplete))),
     )
+    return await _with_hidden_replicas(context, change, evidence)
 
 
 def _involved_brokers(change: Reassign, current: Mapping[TopicPartition, Replicas]) -> set[int]:
@@ -377,11 +478,19 @@ def _plan_warnings(
             f"{format_count(copies, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
             "clients."
         )
+    if change.moves_per_broker is not None:
+        yield (
+            f"Each broker gets at most {format_count(change.moves_per_broker, 'move')} at once in each direction. "
+            f"Keep ktui running, or continue later with: {RESUME_COMMAND}"
+        )
     fewer = sum(len(new) < len(current[key]) for key, new in change.moves.items())
     if fewer:
         yield f"{format_count(fewer, 'partition')} will end up with fewer replicas."
     already = 0 if running is UNKNOWN else len(change.moves.keys() & running.keys())
-    if running is UNKNOWN:
+    if change.moves_per_broker is not None:
+        if already:
+            yield f"ktui skips a partition that is still being reassigned to other brokers ({already:,} now)."
+    elif running is UNKNOWN:
         yield (
             "It is unknown whether these partitions are already being reassigned. If so, this reassignment "
             "replaces the running one."
@@ -443,7 +552,8 @@ def _throttle_warnings(
         yield f"{named} throttled to an unknown rate, which cannot be restored afterwards."
     elif to_restore:
         yield "The previous throttle will be restored afterwards."
-    yield (
-        "Keep ktui running so that it can remove the throttle when the reassignment completes. Otherwise, run: "
-        f"{CLEAR_THROTTLE_COMMAND}"
-    )
+    if change.moves_per_broker is None:
+        yield (
+            "Keep ktui running so that it can remove the throttle when the reassignment completes. Otherwise, "
+            f"run: {CLEAR_THROTTLE_COMMAND}"
+        )

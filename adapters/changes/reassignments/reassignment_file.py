@@ -8,15 +8,11 @@ save.
 from __future__ import annotations
 
 import json
-import os
-import shlex
-import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 from ktui.adapters.common.text_files import read_text
@@ -25,7 +21,6 @@ from ktui.adapters.placement.model import Replicas
 _MAX_DIGITS: Final = 40
 _ANY: Final = "any"
 _PROPOSED: Final = "Proposed partition reassignment configuration"
-_ROLLBACK_DIRECTORY: Final = "rollbacks"
 
 
 def format_reassignment_file(
@@ -47,28 +42,6 @@ def format_reassignment_file(
         for (topic, index), replicas in assignments.items()
     )
     return '{"version": 1, "partitions": [\n' + ",\n".join(rows) + "\n]}\n"
-
-
-def new_rollback_path(state_folder: Path) -> Path:
-    """Return an unused path for a rollback file. The names sort by time."""
-    stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    return state_folder.absolute() / _ROLLBACK_DIRECTORY / f"{stamp}-{os.urandom(3).hex()}.json"
-
-
-def save_rollback_file(path: Path, assignments: Mapping[TopicPartition, Replicas]) -> None:
-    """Save the assignments from before a reassignment. This blocks, and raises ConfigError on failure."""
-    try:
-        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        write_atomically(path, format_reassignment_file(assignments).encode(), mode=0o600)
-    except OSError as error:
-        raise ConfigError(
-            f"Nothing was reassigned: cannot save the rollback file {path}: {error.strerror}."
-        ) from None
-
-
-def rollback_note(path: Path) -> str:
-    """Return the sentence that says how to undo a reassignment with its rollback file."""
-    return f"To roll back, run: ktui partition reassign --reassignment-json-file {shlex.quote(str(path))} --execute"
 
 
 def read_reassignment_file(

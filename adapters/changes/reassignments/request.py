@@ -19,7 +19,14 @@ from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.parsing.fields import Field, OneOf, parse_byte_rate, parse_percent, parse_whole_number
+from ktui.adapters.parsing.fields import (
+    Field,
+    OneOf,
+    parse_byte_rate,
+    parse_percent,
+    parse_positive_number,
+    parse_whole_number,
+)
 from ktui.adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PlacementPlan, Replicas
 from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
 from ktui.aliases import method_aliases
@@ -54,6 +61,11 @@ REASSIGN_FIELDS: Final = (
           f"[default: {100 * DEFAULT_LIMIT:g}]", option="--limit", metavar="PERCENT", read=parse_percent,
           hint=f"% that no disk may be filled above; empty: {100 * DEFAULT_LIMIT:g}",
           when=("how", frozenset({_FACTOR_LABEL, DRAIN_BROKER_LABEL}))),
+    Field("moves_per_broker", "Max moves",
+          "Run at most N moves at once to or from each broker, with no limit on the number of partitions. "
+          "Continue an interrupted run with partition balance --resume.  [default: all at once]",
+          option="--max-moves", metavar="N", read=parse_positive_number,
+          hint="to or from each broker; empty: all at once"),
 )  # fmt: skip
 
 

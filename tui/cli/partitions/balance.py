@@ -85,7 +85,7 @@ async def balance(
         if not executes:
             print_plan_notes(cluster.operator, plan, then="add --execute to start the balance.")
             return ExitCode.DONE
-        return await _execute(cluster.operator, plan, as_json=as_json)
+        return await execute_run(cluster.operator, plan, as_json=as_json)
 
 
 async def end_balance(
@@ -105,7 +105,7 @@ async def end_balance(
         if target.is_dry_run:
             print_plan_notes(cluster.operator, plan, then="")
             return ExitCode.DONE
-        return await _execute(cluster.operator, plan, as_json=as_json)
+        return await execute_run(cluster.operator, plan, as_json=as_json)
 
 
 def _show(plan: ChangePlan, *, as_json: bool) -> None:
@@ -116,8 +116,8 @@ def _show(plan: ChangePlan, *, as_json: bool) -> None:
         print_plan(plan, () if isinstance(plan.change, CancelBalance) else plan.change.moves)
 
 
-async def _execute(executor: ChangeExecutor, plan: ChangePlan, *, as_json: bool) -> int:
-    """Apply the plan, showing its progress, and report the outcome."""
+async def execute_run(executor: ChangeExecutor, plan: ChangePlan, *, as_json: bool = False) -> int:
+    """Apply the plan of a batched run, showing its progress, and report the outcome."""
     for warning in plan.warnings:
         print_note(safe(warning))
     with RunProgress(is_terminal=sys.stderr.isatty()) as progress:

@@ -5,6 +5,7 @@ the console.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from typing import Any
 
 import click
@@ -28,6 +29,7 @@ from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.tui.cli.changes.change_command import CONFIRMED, parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change, print_message, show_plan
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
+from ktui.tui.cli.partitions.balance import execute_run
 from ktui.tui.cli.partitions.unclean import handle_unclean
 
 
@@ -82,13 +84,27 @@ def handle_reassign(target: ConnectionConfig, given: dict[str, Any]) -> None:
     operation = ReassignOperation()
     change = operation.build_change(parse_field_values(operation, given))
     executes, waits = given["is_real"], not given["no_wait"]
+    operation.check(replace(change, waits=waits))
     run_command(
-        lambda: reassign(target, change.wanted, throttle=change.throttle, is_real=executes, waits=waits)
+        lambda: reassign(
+            target,
+            change.wanted,
+            throttle=change.throttle,
+            is_real=executes,
+            waits=waits,
+            moves_per_broker=change.moves_per_broker,
+        )
     )
 
 
 async def reassign(
-    target: ConnectionConfig, wanted: ReassignmentRequest, *, throttle: int | None, is_real: bool, waits: bool
+    target: ConnectionConfig,
+    wanted: ReassignmentRequest,
+    *,
+    throttle: int | None,
+    is_real: bool,
+    waits: bool,
+    moves_per_broker: int | None = None,
 ) -> int:
     """Show the reassignment plan, or start the reassignment if `is_real` is set. With `waits`, wait until it
     finishes.
@@ -103,12 +119,22 @@ async def reassign(
         if not moves and wanted.drained_broker is None:
             print_message("No reassignment is needed: the replicas are already assigned as requested.")
             return ExitCode.DONE
-        change = Reassign(moves, throttle, waits, wanted.drained_broker, placement=placement)
+        change = Reassign(
+            moves,
+            throttle,
+            waits,
+            wanted.drained_broker,
+            placement=placement,
+            moves_per_broker=moves_per_broker,
+            limit=wanted.limit,
+        )
         try:
             if not is_real:
                 return await show_plan(
                     cluster.operator, change, then="add --execute to start the reassignment."
                 )
+            if moves_per_broker is not None and not operator.is_dry_run:
+                return await execute_run(operator, await operator.plan(change))
             return await execute_change(cluster.operator, change, tells_moves=True)
         except NothingToDoError as nothing:
             print_message(str(nothing))

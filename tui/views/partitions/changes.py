@@ -76,7 +76,14 @@ async def move(app: DialogHost, chosen: Selection) -> None:
             moves = {move.partition: move.after for move in placement.moves}
         if notes:
             app.say(safe(notes.pop()))
-        return Reassign(moves, request.throttle, drained=request.wanted.drained_broker, placement=placement)
+        return Reassign(
+            moves,
+            request.throttle,
+            drained=request.wanted.drained_broker,
+            placement=placement,
+            moves_per_broker=request.moves_per_broker,
+            limit=request.wanted.limit,
+        )
 
     notes: list[str] = []
     offered = {"topics": ", ".join(map(safe, chosen.topics))}

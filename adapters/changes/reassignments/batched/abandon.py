@@ -20,7 +20,7 @@ from ktui.adapters.changes.reassignments.batched.outcome import throttle_obstacl
 from ktui.adapters.changes.reassignments.batched.requests import send_reassignments
 from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
 from ktui.adapters.changes.reassignments.batched.verdicts import find_partition, name_partitions
-from ktui.adapters.changes.reassignments.reassignment_file import rollback_note
+from ktui.adapters.changes.reassignments.rollback import rollback_note
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.placement.model import Move

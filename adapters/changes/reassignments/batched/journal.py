@@ -11,7 +11,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes.reassignments.reassignment_file import new_rollback_path
+from ktui.adapters.changes.reassignments.rollback import new_rollback_path
 from ktui.adapters.changes.reassignments.throttle import ThrottleConfigs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError

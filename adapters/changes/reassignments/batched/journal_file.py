@@ -20,7 +20,7 @@ from ktui.adapters.changes.reassignments.batched.journal_format import (
     encode_journal,
     encode_moves,
 )
-from ktui.adapters.changes.reassignments.reassignment_file import save_rollback_file
+from ktui.adapters.changes.reassignments.rollback import save_rollback_file
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 

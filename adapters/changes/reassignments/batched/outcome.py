@@ -11,7 +11,7 @@ from ktui.adapters.changes.plan import ChangeStage
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
 from ktui.adapters.changes.reassignments.batched.journal import HOW_TO_CONTINUE, MoveJournal
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui.adapters.changes.reassignments.reassignment_file import rollback_note
+from ktui.adapters.changes.reassignments.rollback import rollback_note
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.types import TopicPartition

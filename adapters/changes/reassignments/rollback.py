@@ -1,0 +1,51 @@
+"""The rollback file that every reassignment saves before it changes anything."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import time
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Final
+
+from ktui.adapters.changes.reassignments.reassignment_file import format_reassignment_file
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.placement.model import Replicas
+
+_DIRECTORY: Final = "rollbacks"
+
+
+def original_replicas(
+    current: Mapping[TopicPartition, Replicas], running: Mapping[TopicPartition, Reassignment]
+) -> dict[TopicPartition, Replicas]:
+    """Return the replicas without those that a running reassignment is adding, which Metadata includes."""
+    return {
+        key: tuple(broker for broker in replicas if key not in running or broker not in running[key].adding)
+        for key, replicas in current.items()
+    }
+
+
+def new_rollback_path(state_folder: Path) -> Path:
+    """Return an unused path for a rollback file. The names sort by time."""
+    stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    return state_folder.absolute() / _DIRECTORY / f"{stamp}-{os.urandom(3).hex()}.json"
+
+
+def save_rollback_file(path: Path, assignments: Mapping[TopicPartition, Replicas]) -> None:
+    """Save the assignments from before a reassignment. This blocks, and raises ConfigError on failure."""
+    try:
+        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        write_atomically(path, format_reassignment_file(assignments).encode(), mode=0o600)
+    except OSError as error:
+        raise ConfigError(
+            f"Nothing was reassigned: cannot save the rollback file {path}: {error.strerror}."
+        ) from None
+
+
+def rollback_note(path: Path) -> str:
+    """Return the sentence that says how to undo a reassignment with its rollback file."""
+    return f"To roll back, run: ktui partition reassign --reassignment-json-file {shlex.quote(str(path))} --execute"

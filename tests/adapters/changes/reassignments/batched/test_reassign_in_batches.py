@@ -1,0 +1,98 @@
+"""The rollback file of `partition reassign`, and its batched mode."""
+
+from __future__ import annotations
+
+import asyncio
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConfigError, RequestError
+from tests.adapters.changes.reassignments.batched.moving_cluster import SIZE, MovingCluster
+
+MOVES = {("orders", index): (1, 4) for index in range(3)}
+
+
+@pytest.fixture
+def executor(cluster: MovingCluster) -> ChangeExecutor:
+    cluster.put("orders", ((1, 2),) * 3)
+    paths = ChangePaths(cluster.state_folder / "audit.jsonl", cluster.state_folder / "deleted")
+    return ChangeExecutor(cluster, ConnectionConfig(), paths=paths, patience=cluster.context.patience)
+
+
+async def run(executor: ChangeExecutor, change: Reassign) -> ChangeOutcome:
+    return await executor.apply(await executor.plan(change), typed="yes")
+
+
+def rollback_files(cluster: MovingCluster) -> list[Path]:
+    return list(cluster.state_folder.glob("rollbacks/*"))
+
+
+@pytest.mark.parametrize(("moves_per_broker", "peak"), [(None, 3), (1, 1)])
+async def test_the_original_replicas_are_saved_before_the_first_change(
+    executor: ChangeExecutor, cluster: MovingCluster, moves_per_broker: int | None, peak: int
+) -> None:
+    plan = await executor.plan(Reassign(MOVES, 5_000, moves_per_broker=moves_per_broker))
+    assert (rollback_files(cluster), cluster.journal()) == ([], None)
+    seen: list[tuple[int, int]] = []
+    cluster.after_change = lambda _: seen.append((len(rollback_files(cluster)), len(cluster.copying)))
+    outcome = await executor.apply(plan, typed="yes")
+    (path,) = rollback_files(cluster)
+    assert (seen[0], max(seen), cluster.throttles) == ((1, 0), (1, peak), {})
+    assert read_reassignment_file(path) == dict.fromkeys(MOVES, (1, 2))
+    assert (outcome.is_done, outcome.sentence) == (True, "Reassigned 3 partitions.")
+    assert str(path) in outcome.notes[-1]
+    assert str(path) in (cluster.state_folder / "audit.jsonl").read_text()
+
+
+async def test_the_rollback_file_omits_replicas_that_are_still_being_added(
+    executor: ChangeExecutor, cluster: MovingCluster
+) -> None:
+    cluster.duration = lambda _: 10
+    cluster.reassign(("orders", 0), (1, 3))
+    await run(executor, Reassign(MOVES))
+    assert read_reassignment_file(rollback_files(cluster)[0])["orders", 0] == (1, 2)
+
+
+async def test_a_refused_reassignment_leaves_no_rollback_file(
+    executor: ChangeExecutor, cluster: MovingCluster
+) -> None:
+    cluster.codes[ApiKey.ALTER_PARTITION_REASSIGNMENTS] = ErrorCode.INVALID_REPLICA_ASSIGNMENT
+    with pytest.raises(RequestError):
+        await run(executor, Reassign(MOVES))
+    assert rollback_files(cluster) == []
+
+
+async def test_an_interrupted_run_keeps_its_journal_and_says_how_to_continue(
+    executor: ChangeExecutor, cluster: MovingCluster
+) -> None:
+    change, reports = Reassign(MOVES, 5_000, moves_per_broker=1), list[ChangeProgress]()
+    plan = await executor.plan(change)
+    assert "--max-moves 1 --execute" in plan.command
+    task = asyncio.create_task(executor.apply(plan, typed="yes", report=reports.append))
+    cluster.on_start = lambda _: None if task.cancel() else pytest.fail("the run has ended")
+    with pytest.raises(asyncio.CancelledError):
+        await task
+    assert "--resume" in reports[-1].sentence
+    assert "--cancel" in reports[-1].sentence
+    journal = cluster.journal()
+    assert journal is not None
+    assert [move.size for move in journal.remaining] == [SIZE] * 3
+    with pytest.raises(RequestError, match="is unfinished"):
+        await executor.plan(change)
+
+
+def test_batches_lift_the_limit_on_partitions_but_need_ktui_to_wait() -> None:
+    operation, many = ReassignOperation(), {("orders", index): (1,) for index in range(1_001)}
+    operation.check(Reassign(many, moves_per_broker=5))
+    with pytest.raises(ConfigError, match="--max-moves"):
+        operation.check(Reassign(many))
+    with pytest.raises(ConfigError, match="--no-wait"):
+        operation.check(Reassign(MOVES, waits=False, moves_per_broker=5))
