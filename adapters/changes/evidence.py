@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import KW_ONLY
+from pathlib import Path
 from typing import Final, Generic, TypeVar
 
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
@@ -51,6 +52,7 @@ class ChangeEvidence:
     """False if part of the change was refused, or if what it created does not work."""
     notes: tuple[str, ...] = ()
     topic: TopicDescription | None = None
+    rollback_path: Path | None = None
 
     @property
     def is_unknown(self) -> bool:
@@ -85,7 +87,11 @@ def evaluate_evidence(evidence: ChangeEvidence) -> ChangeOutcome:
     state = OutcomeState.DONE if evidence.is_seen else evidence.pending
     message, *notes = evidence.sentences
     return ChangeOutcome(
-        state if evidence.is_whole else OutcomeState.INCOMPLETE, message, evidence.topic, notes=tuple(notes)
+        state if evidence.is_whole else OutcomeState.INCOMPLETE,
+        message,
+        evidence.topic,
+        notes=tuple(notes),
+        rollback_path=evidence.rollback_path,
     )
 
 

@@ -125,6 +125,8 @@ class ChangeOutcome:
     saved_to: tuple[Path, ...] = ()
     """The files in which the definitions of deleted topics were saved."""
     notes: tuple[str, ...] = ()
+    rollback_path: Path | None = None
+    """The file with the replicas from before a reassignment."""
 
     @property
     def is_done(self) -> bool:

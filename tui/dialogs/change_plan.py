@@ -65,11 +65,13 @@ def is_successful(outcome: ChangeOutcome) -> bool:
 
 
 def outcome_lines(outcome: ChangeOutcome) -> tuple[Line, ...]:
-    """Format a change's outcome as lines: its summary, its notes and the paths of any saved definitions."""
+    """Format a change's outcome as lines: its summary, its notes and the paths of any saved files."""
     tone = Tone.GOOD if is_successful(outcome) else Tone.WARN
     lines: list[Line] = [(TextRun(safe(outcome.sentence), tone),)]
     lines += [line(safe(note)) for note in outcome.notes]
     lines += [
         line(TextRun(f"Definition saved to {safe(str(path))}", Tone.MUTED)) for path in outcome.saved_to
     ]
+    if outcome.rollback_path is not None:
+        lines.append(line(TextRun(f"Rollback file: {safe(str(outcome.rollback_path))}", Tone.MUTED)))
     return tuple(lines)

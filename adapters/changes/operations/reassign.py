@@ -46,7 +46,6 @@ from ktui.adapters.changes.reassignments.request import (
 from ktui.adapters.changes.reassignments.rollback import (
     new_rollback_path,
     original_replicas,
-    rollback_note,
     save_rollback_file,
 )
 from ktui.adapters.changes.reassignments.throttle import (
@@ -279,7 +278,7 @@ class ReassignOperation(Operation[Reassign]):
             with contextlib.suppress(OSError):  # Nothing was reassigned, so there is nothing to roll back.
                 path.unlink()
             raise
-        return replace(evidence, notes=(*evidence.notes, rollback_note(path)))
+        return replace(evidence, rollback_path=path)
 
     async def _start_together(
         self, context: ApplyContext, plan: ChangePlan, change: Reassign

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 import time
 from collections.abc import Mapping
 from pathlib import Path
@@ -44,8 +43,3 @@ def save_rollback_file(path: Path, assignments: Mapping[TopicPartition, Replicas
         raise ConfigError(
             f"Nothing was reassigned: cannot save the rollback file {path}: {error.strerror}."
         ) from None
-
-
-def rollback_note(path: Path) -> str:
-    """Return the sentence that says how to undo a reassignment with its rollback file."""
-    return f"To roll back, run: ktui partition reassign --reassignment-json-file {shlex.quote(str(path))} --execute"

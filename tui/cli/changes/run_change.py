@@ -211,6 +211,11 @@ def report_outcome(outcome: ChangeOutcome, tells: Callable[[str], None] = print_
         print_error(f"note: {safe(note)}")
     for path in outcome.saved_to:
         print_error(f"note: the definition was saved to {safe(str(path))}")
+    if outcome.rollback_path is not None:
+        file = safe(shlex.quote(str(outcome.rollback_path)))
+        print_error(
+            f"note: to roll back, run: ktui partition reassign --reassignment-json-file {file} --execute"
+        )
     return ExitCode.DONE if is_success else ExitCode.UNKNOWN
 
 

@@ -20,7 +20,6 @@ from ktui.adapters.changes.reassignments.batched.outcome import throttle_obstacl
 from ktui.adapters.changes.reassignments.batched.requests import send_reassignments
 from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
 from ktui.adapters.changes.reassignments.batched.verdicts import find_partition, name_partitions
-from ktui.adapters.changes.reassignments.rollback import rollback_note
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.placement.model import Move
@@ -94,9 +93,12 @@ async def _cancel(context: ApplyContext, file: JournalFile, view: ClusterView, m
 
 def _abandoned_evidence(journal: MoveJournal, throttle_notes: tuple[str, ...]) -> ChangeEvidence:
     count = f"{len(journal.done):,} of {format_count(len(journal.moves), 'partition')}"
-    rollback = (rollback_note(journal.rollback_path),) if journal.done else ()
     return ChangeEvidence(
-        None, True, done=f"Cancelled the reassignment after {count}.", notes=(*throttle_notes, *rollback)
+        None,
+        True,
+        done=f"Cancelled the reassignment after {count}.",
+        notes=throttle_notes,
+        rollback_path=journal.rollback_path if journal.done else None,
     )
 
 

@@ -11,7 +11,6 @@ from ktui.adapters.changes.plan import ChangeStage
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
 from ktui.adapters.changes.reassignments.batched.journal import HOW_TO_CONTINUE, MoveJournal
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui.adapters.changes.reassignments.rollback import rollback_note
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.types import TopicPartition
@@ -42,9 +41,14 @@ def finished_evidence(
             f"The new preferred leader of {name_partitions(unelected)} could not be elected. To try again, run: "
             f"ktui partition elect {topics}"
         )
-    if journal.done:
-        notes.append(rollback_note(journal.rollback_path))
-    return ChangeEvidence(None, True, done=text, is_whole=not journal.skipped, notes=tuple(notes))
+    return ChangeEvidence(
+        None,
+        True,
+        done=text,
+        is_whole=not journal.skipped,
+        notes=tuple(notes),
+        rollback_path=journal.rollback_path if journal.done else None,
+    )
 
 
 def stopped_evidence(journal: MoveJournal, why: str, *, is_resumable: bool = True) -> ChangeEvidence:

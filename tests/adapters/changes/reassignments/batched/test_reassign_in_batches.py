@@ -48,7 +48,7 @@ async def test_the_original_replicas_are_saved_before_the_first_change(
     assert (seen[0], max(seen), cluster.throttles) == ((1, 0), (1, peak), {})
     assert read_reassignment_file(path) == dict.fromkeys(MOVES, (1, 2))
     assert (outcome.is_done, outcome.sentence) == (True, "Reassigned 3 partitions.")
-    assert str(path) in outcome.notes[-1]
+    assert outcome.rollback_path == path
     assert str(path) in (cluster.state_folder / "audit.jsonl").read_text()
 
 

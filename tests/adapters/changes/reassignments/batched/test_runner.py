@@ -114,9 +114,7 @@ async def test_the_rollback_file_is_saved_before_the_first_change(cluster: Movin
     cluster.before_request = check
     evidence = await cluster.run(cluster.plan(TO_FOUR, ((3, 2), (3, 4))))
     (path,) = (cluster.state_folder / "rollbacks").iterdir()
-    assert evidence.notes == (
-        f"To roll back, run: ktui partition reassign --reassignment-json-file {path} --execute",
-    )
+    assert evidence.rollback_path == path
 
 
 async def test_the_log_directory_is_named_before_the_replica_exists(cluster: MovingCluster) -> None:
