@@ -60,7 +60,9 @@ class BalanceBanner(LinesPanel):
         if (running := RUNNING.get(state.feed)) is not None:
             is_routine = running.progress.startswith("Reassigning") and ". " not in running.progress
             progress = TextRun(safe(running.progress), Tone.NORMAL if is_routine else Tone.WARN)
-            hint = TextRun("Balancing disks. Keep ktui running, or stop with :cancel-balance.", Tone.ACCENT)
+            hint = TextRun(
+                f"{running.activity}. Keep ktui running, or stop with :cancel-balance.", Tone.ACCENT
+            )
             return line(hint), line(progress)
         if not self._is_saved:
             return ()

@@ -32,7 +32,43 @@ _KEEP_RUNNING: Final = line(
 )
 
 
-class BalanceDialog(ChangeDialog):
+class BatchedRunDialog(ChangeDialog):
+    """The dialog of a change that runs its moves in batches, whose progress the balance banner shows."""
+
+    _ACTIVITY = "Reassigning in batches"
+    _run: RunningBalance | None = None
+
+    async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
+        """Run the moves, and publish its progress for as long as it lasts. This runs on the feed's thread."""
+        feed = self._state.feed
+        if feed in RUNNING:
+            raise JournalLockedError
+        RUNNING[feed] = self._run = RunningBalance(activity=self._ACTIVITY)
+        # Whichever comes first takes the lock: the end of the run, or the exit hook, which may be called twice.
+        has_ended = threading.Lock()
+        before_exit(lambda: _advise_on_exit(has_ended))
+        try:
+            outcome = await super()._send(cluster, plan)
+        except Exception:
+            has_ended.acquire(blocking=False)
+            raise
+        finally:
+            del RUNNING[feed]
+        has_ended.acquire(blocking=False)
+        return outcome
+
+    def _post_progress(self, progress: ChangeProgress) -> None:
+        if self._run is not None and progress.stage is ChangeStage.WAITING:
+            self._run.progress = progress.sentence
+        super()._post_progress(progress)
+
+    def _notify_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
+        """Show the outcome, unless the dialog that cancelled the balance does."""
+        if went_well or self._run is None or not self._run.is_cancelled:
+            super()._notify_outcome(lines, went_well=went_well)
+
+
+class BalanceDialog(BatchedRunDialog):
     """The dialog of a new or resumed balance. It shows the progress of planning, which closing it cancels."""
 
     class Planning(Message):
@@ -42,10 +78,10 @@ class BalanceDialog(ChangeDialog):
             super().__init__()
             self.percent = percent
 
+    _ACTIVITY = "Balancing disks"
     _is_closed = False
     _percent = 0
     _plan_shown: ChangePlan | None = None
-    _run: RunningBalance | None = None
 
     async def _plan(self, cluster: LiveCluster) -> ChangePlan:
         change = self._change
@@ -97,35 +133,6 @@ class BalanceDialog(ChangeDialog):
             self.refuse()
             self.set_status(())
             self._act.block("nothing to move")
-
-    async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
-        """Run the balance, and publish its progress for as long as it lasts. This runs on the feed's thread."""
-        feed = self._state.feed
-        if feed in RUNNING:
-            raise JournalLockedError
-        RUNNING[feed] = self._run = RunningBalance()
-        # Whichever comes first takes the lock: the end of the run, or the exit hook, which may be called twice.
-        has_ended = threading.Lock()
-        before_exit(lambda: _advise_on_exit(has_ended))
-        try:
-            outcome = await super()._send(cluster, plan)
-        except Exception:
-            has_ended.acquire(blocking=False)
-            raise
-        finally:
-            del RUNNING[feed]
-        has_ended.acquire(blocking=False)
-        return outcome
-
-    def _post_progress(self, progress: ChangeProgress) -> None:
-        if self._run is not None and progress.stage is ChangeStage.WAITING:
-            self._run.progress = progress.sentence
-        super()._post_progress(progress)
-
-    def _notify_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
-        """Show the outcome, unless the dialog that cancelled the balance does."""
-        if went_well or self._run is None or not self._run.is_cancelled:
-            super()._notify_outcome(lines, went_well=went_well)
 
 
 class CancelBalanceDialog(ChangeDialog):

@@ -13,7 +13,9 @@ from ktui.tui.console.feed import FeedPort
 class RunningBalance:
     """The status of a balance. The feed's thread writes it, and each update is a single assignment."""
 
-    progress: str = "Starting the balance."
+    activity: str
+    """The banner's words for the run, which may also be a batched reassignment."""
+    progress: str = "Starting."
     is_cancelled: bool = False
     """Whether the user has cancelled the balance from this console."""
 

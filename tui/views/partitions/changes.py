@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
@@ -18,12 +18,14 @@ from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.feed_calls import run_on_feed
+from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted, size
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.balance.dialog import BatchedRunDialog
 from ktui.tui.views.messages import Navigate
 
 if TYPE_CHECKING:
@@ -108,12 +110,16 @@ async def move(app: DialogHost, chosen: Selection) -> None:
         ):
             offered["topics"] = safe(found[0])
             title += f": the largest movable topic uses {size(found[1])} on this broker"
-    dialog = partial(
-        ChangeDialog, show_progress=lambda: app.post_message(Navigate(Location(ScreenName.MOVES)))
-    )
+    dialog = partial(_dialog, show_progress=lambda: app.post_message(Navigate(Location(ScreenName.MOVES))))
     await show_change_form(
         app, ReassignOperation(), fixed_values, title, offered=offered, finish=finish, make_dialog=dialog
     )
+
+
+def _dialog(state: ConsoleState, change: Reassign, title: str, **options: Any) -> ChangeDialog:
+    """Create the dialog for a reassignment. One that runs in batches reports its progress and pauses in a banner."""
+    kind = ChangeDialog if change.moves_per_broker is None else BatchedRunDialog
+    return kind(state, change, title, **options)
 
 
 def largest_movable_topic(snapshot: ClusterSnapshot, broker: int, *, is_full: bool) -> tuple[str, int] | None:
