@@ -22,6 +22,7 @@ from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, Name
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
+from ktui.adapters.client.requests.offsets.search import search_offsets
 from ktui.adapters.client.retries import (
     BRIEF_RETRY,
     CONTROLLER_MOVED,
@@ -34,6 +35,7 @@ from ktui.adapters.client.retries import (
 )
 from ktui.adapters.client.types import (
     CoordinatorType,
+    OffsetAndTimestamp,
     OffsetRange,
     OffsetSpec,
     TopicDescription,
@@ -165,6 +167,19 @@ class KafkaClient:
         # A search by timestamp reads the disk or tiered storage, and must not hold up Metadata.
         lane = Lane.READ if at < 0 else Lane.BULK
         return await self._on_leaders(lane, partitions, send, leaders, self._retry)
+
+    async def search_offsets(
+        self,
+        partitions: Iterable[TopicPartition],
+        at: int | Mapping[str, int],
+        leaders: LeaderMap | None = None,
+    ) -> dict[TopicPartition, OffsetAndTimestamp | AdapterError]:
+        """Return what `list_offsets` does, with each record's timestamp. Use it for all partitions of a cluster.
+
+        `at` is an `OffsetSpec`, a timestamp in ms, or a timestamp for each topic.
+        """
+        lane = Lane.READ if isinstance(at, OffsetSpec) else Lane.BULK
+        return await self._on_leaders(lane, partitions, partial(search_offsets, at=at), leaders, self._retry)
 
     async def offset_ranges(
         self,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from enum import IntEnum
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from ktui.adapters.cluster.partitions import Partition
 from ktui.frozen import frozen
@@ -18,6 +18,14 @@ class OffsetSpec(IntEnum):
     EARLIEST = -2
     LATEST = -1
     """The offset that the next record will get."""
+
+
+class OffsetAndTimestamp(NamedTuple):
+    """The record that a ListOffsets request found. Both values are -1 if it found none."""
+
+    offset: int
+    timestamp_ms: int
+    """The record's timestamp, or -1 for the earliest and the latest offset."""
 
 
 class CoordinatorType(IntEnum):

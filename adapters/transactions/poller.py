@@ -28,6 +28,7 @@ from ktui.adapters.transactions.model import (
 from ktui.adapters.transactions.stable_offsets import (
     HeldRange,
     OffsetScan,
+    follow_leaders,
     read_offsets,
     scan_offsets,
 )
@@ -127,8 +128,8 @@ class TransactionPoller:
         """Read the offsets, examine the partitions that are held back, and build the snapshot."""
         topics = snapshot.topics if names is None else list(filter(None, map(snapshot.topics.get, names)))
         offsets = await scan_offsets(self._pool, topics, timeout_s=self._timeout_s)
-        if offsets.rejected and not only_suspects:
-            await self._follow_leaders(offsets)
+        if not only_suspects:
+            await follow_leaders(self._client, offsets)
         now = time.time()
         held = dict(self._track(snapshot, offsets, now))
         brokers = [broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING]
@@ -146,14 +147,6 @@ class TransactionPoller:
             frozenset(offsets.unread.topics),
             keeps_failing,
         )
-
-    async def _follow_leaders(self, offsets: OffsetScan) -> None:
-        """Read the partitions that their supposed leader rejected again, from their current leader."""
-        retried = await read_offsets(self._client, offsets.rejected)
-        for key in offsets.rejected:
-            del offsets.unread[key]
-        offsets.held |= retried.held
-        offsets.unread.update(retried.unread)
 
     def _track(
         self, snapshot: ClusterSnapshot, offsets: OffsetScan, now: float

@@ -101,6 +101,17 @@ async def read_offsets(client: KafkaClient, partitions: Collection[TopicPartitio
     return scan
 
 
+async def follow_leaders(client: KafkaClient, scan: OffsetScan) -> None:
+    """Read the partitions that their supposed leader rejected again, from their current leader."""
+    if not scan.rejected:
+        return
+    retried = await read_offsets(client, scan.rejected)
+    for key in scan.rejected:
+        del scan.unread[key]
+    scan.held |= retried.held
+    scan.unread.update(retried.unread)
+
+
 def _group_by_leader(scan: OffsetScan, topics: Iterable[Topic]) -> Steps[dict[int, list[wire.OffsetsEntry]]]:
     """Group the partitions by leader, and record those without one as unread."""
     leaders: dict[int, list[wire.OffsetsEntry]] = {}

@@ -102,6 +102,7 @@ READS: Final = (
     "group why billing", "group history billing", "partition reassignments", "broker may-stop 1",
     "tail orders --from earliest", "tail orders others --from earliest", f"dlq causes {DLQ}", "acl list",
     "acl check User:alice --topic orders", "user list", "quota list", "upgrade check", "upgrade features",
+    "topic review",
 )  # fmt: skip
 
 

@@ -131,6 +131,11 @@ def verdict_is_known(guest: Guest) -> str | None:
         guest.secured.client.delete(topic)
 
 
+def review_is_complete(guest: Guest) -> str | None:
+    _, out, said = guest.run("topic", "review")
+    return None if out and "incomplete" not in out else said or out
+
+
 PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "topics, leaders, in-sync replicas, throughput": seen_in(TOPIC, "topic", "list"),
     "topic configs": seen_in("retention.ms", "config", "get", "--topic", TOPIC, "--all"),
@@ -146,6 +151,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "a topic's producers": seen_in("", "topic", "producers", TOPIC),
     "a topic's hot keys and record sizes": seen_in("null keys (100.0%)", "topic", "keys", TOPIC),
     "whether an open transaction is hanging": verdict_is_known,
+    "the topic review": review_is_complete,
     "ACLs": seen_in(PRINCIPAL, "acl", "list"),
     "SCRAM users": seen_in("guest", "user", "list"),
     "quotas": seen_in("", "quota", "list"),
@@ -159,6 +165,7 @@ WITHOUT_WORDS: Final = {
     "the causes of consumer lag",
     "a topic's producers",
     "whether an open transaction is hanging",
+    "the topic review",
 }
 """What is only missing: brokers do not tell that it is there."""
 

@@ -51,6 +51,7 @@ SHARDS: Final = {
     "watch": integration("watch_*"),
     "sandbox": integration("first_run manners sandbox* twelve_jobs"),
     "upgrade": integration("upgrade*"),
+    "review": integration("topic_review"),
     "versions": integration("versions"),
     "compatible": integration("kfake"),
     "soak": integration("busy_cluster record_long"),

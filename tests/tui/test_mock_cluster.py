@@ -48,6 +48,13 @@ def test_produced_records_are_read_back(shell: Shell) -> None:
     assert sum(int(row.split()[-2]) for row in described[2:]) == 3
 
 
+def test_a_review_calls_no_topic_unused(shell: Shell) -> None:
+    review = shell.json("topic review ord*")
+    assert (review["complete"], review["findings"], review["topics"]) == (False, [], 1)
+    assert "does not support DescribeConfigs" in review["unknown"][0]["reason"]
+    assert "matches 'odrers'" in shell.run("topic review odrers", code=1).stderr
+
+
 def test_no_broker_is_called_safe_to_stop(shell: Shell) -> None:
     assert shell.run("broker safe-to-stop 1", code=2).stdout.startswith("broker 1: unknown")
 
@@ -83,6 +90,7 @@ async def test_every_screen_works_or_says_what_is_unsupported(shell: Shell) -> N
         "why": "does not support ListGroups",
         "moves": "does not support ListPartitionReassignments",
         "broker-settings": "does not support DescribeConfigs",
+        "review": r"orders +\? +unknown",
         "acls": "does not support DescribeAcls",
         "users": "does not support DescribeUserScramCredentials",
         "quotas": "does not support DescribeClientQuotas",

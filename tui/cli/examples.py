@@ -54,6 +54,10 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui topic keys orders -p prod",
         "ktui topic keys orders --top 50 --sample 200000 --json -p prod",
     ),
+    "topic review": (
+        "ktui topic review -p prod",
+        "ktui topic review 'staging.*' --idle 7d --json -p prod",
+    ),
     "topic create": (
         "ktui topic create orders --partitions 12 --replication-factor 3 -p dev",
         "ktui topic create customers --config cleanup.policy=compact -p dev",

@@ -101,6 +101,7 @@ def _read_access() -> tuple[DataAccess, ...]:
     from ktui.tui.actions.required_permissions import (
         CONFIGS_OF_TOPIC,
         DESCRIBE_CLUSTER,
+        DESCRIBE_GROUP,
         DESCRIBE_TOPIC,
         READ_TOPIC,
         DataAccess,
@@ -115,6 +116,9 @@ def _read_access() -> tuple[DataAccess, ...]:
              without="shown as `?` or `denied`, and partitions are not checked against min ISR"),
         DataAccess("disk usage, failed log directories", (DESCRIBE_CLUSTER,), "sizes", ("topic list",),
              without="the column shows `denied`"),
+        DataAccess("the topic review", (DESCRIBE_TOPIC, CONFIGS_OF_TOPIC, DESCRIBE_GROUP, DESCRIBE_CLUSTER), "review",
+             ("topic review",),
+             without="the affected topics are reported as unknown. The cause of a skew needs Read on Topic"),
         DataAccess("a topic's producers", (READ_TOPIC,), "producers", ("topic producers",),
              without="the tab names the missing permission. Transactional IDs need Describe on TransactionalId"),
         DataAccess("a topic's hot keys and record sizes", (READ_TOPIC,), "keys", ("topic keys",),
@@ -130,13 +134,19 @@ RESOURCE_TYPE: Final = ResourceType(
         Screen("topics", "topics.view.TopicsView", "3", "list topics with size, throughput and health",
                ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, tab=("Topics", "Topics"),
                keywords="bytes, size, topic size, largest topics, biggest topics, disk, disk usage, growth, retention, "
-               "unused topics, idle topics, empty topics, last write, search topics, topic count, inactive topics, "
+               "last write, search topics, topic count, inactive topics, "
                "marked for deletion"),
         Screen("topic", "topic.view.TopicView", "", "show the details of one topic", ("topics", "topic-settings"),
                argument=TOPIC, under="topics",
                keywords="describe topic, producers, active producers, transactional id, end offsets, high watermark, "
                "log start offset, record count, topic details, count records, number of records, earliest offset, "
                "latest offset, topic consumers, writers, how many records, who consumes topic, who produces to topic"),
+        Screen("review", "review.view.ReviewView", "", "find unused topics and topics that do not shrink",
+               ("topics", "review"), words=("unused",), argument=Argument("[IDLE-TIME]"), in_replay=False,
+               under="topics",
+               keywords="topic review, unused topics, idle topics, empty topics, stale topics, abandoned topics, "
+               "free disk space, disk full, clean up, retention not working, not shrinking, compaction not working, "
+               "future timestamp, skewed topics"),
         Screen("chart", "chart.view.ChartView", "c", "chart throughput for the selected rows", ("topics",),
                argument=TOPICS, leads=_chart_location, pins=_charted_topics,
                keywords="graph, plot, throughput, traffic, metrics, bytes, bytes in, bytes per second, "

@@ -42,6 +42,7 @@ class DetailedTableView(TableView):
 
     KEEPS_DETAILS: ClassVar[bool] = False
     """Whether the detail panel stays visible below a long table, because no other screen shows its content."""
+    TABLE_SHARE: ClassVar[float] = MAX_TABLE_SHARE
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -75,10 +76,10 @@ class DetailedTableView(TableView):
     def _update_layout(self) -> None:
         """Divide the height between the table and the detail panel, and hide the panel if it does not fit."""
         rows = HEADER_HEIGHT + self.table.listed_rows.count
-        fits = rows <= MAX_TABLE_SHARE * self.size.height
+        fits = rows <= self.TABLE_SHARE * self.size.height
         shows_details = rows > HEADER_HEIGHT and (fits or self.KEEPS_DETAILS)
         table_height = (
-            "1fr" if not shows_details else str(rows + SPACER_HEIGHT) if fits else f"{MAX_TABLE_SHARE:.0%}"
+            "1fr" if not shows_details else str(rows + SPACER_HEIGHT) if fits else f"{self.TABLE_SHARE:.0%}"
         )
         if table_height != str(self.table.styles.height).removesuffix(".0"):
             self.table.styles.height = table_height

@@ -58,6 +58,16 @@ async def fetch_topic_overrides(
     return {**overrides, **refusals}
 
 
+async def fetch_parsed_configs(
+    link: Link, names: Sequence[str], keys: Sequence[str], parse: Callable[[Mapping[str, str]], S]
+) -> Mapping[str, S | RequestError]:
+    """Return each topic's error, or what `parse` makes of its effective values. Equal values are parsed once."""
+    version, response = await _request(link, names, keys)
+    with decoding("DescribeConfigs"):
+        parsed, refusals = _SettingsDecoder(version, response, lambda entries: parse(_texts(entries))).run()
+    return {**parsed, **refusals}
+
+
 async def _request(link: Link, names: Sequence[str], keys: Sequence[str]) -> tuple[int, bytes]:
     """Send DescribeConfigs, and return the negotiated version and the response."""
     offered = (await link.versions()).get(API_KEY)
@@ -91,7 +101,11 @@ def decode_response(version: int, answer: bytes) -> TopicSettingsResponse:
 
 
 def _settings(entries: Sequence[_Entry]) -> TopicSettings:
-    return topic_settings({name: text for name, text, _ in entries if text is not None})
+    return topic_settings(_texts(entries))
+
+
+def _texts(entries: Sequence[_Entry]) -> dict[str, str]:
+    return {name: text for name, text, _ in entries if text is not None}
 
 
 def _overrides(entries: Sequence[_Entry]) -> Mapping[str, ConfigValue]:

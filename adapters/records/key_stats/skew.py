@@ -28,6 +28,11 @@ class _Diagnosis(NamedTuple):
     advice: str | None = None
 
 
+def is_skewed(share: float, partition_count: int) -> bool:
+    """Return whether a partition that receives this share of the records is hot."""
+    return share * partition_count >= MIN_SKEW or share >= _MIN_SKEWED_SHARE
+
+
 def with_skew(stats: KeyStats, window: WriteWindow, tally: Tally) -> KeyStats:
     """Return `stats` with the skew, its cause and advice."""
     if window.errors:
@@ -47,7 +52,7 @@ def _diagnose(stats: KeyStats, skew: Skew, window: WriteWindow, tally: Tally) ->
         return _Diagnosis(SkewCause.NONE, "The topic has only one partition.")
     if window.total < MIN_RECORDS_PER_PARTITION * stats.partition_count:
         return _Diagnosis(None, "The topic has too few records to tell skew from chance.")
-    if skew.ratio < MIN_SKEW and skew.share < _MIN_SKEWED_SHARE:
+    if not is_skewed(skew.share, stats.partition_count):
         return _Diagnosis(SkewCause.NONE, "No partition is hot.")
     busiest = tally.partitions.get(skew.partition)
     if busiest is None or busiest.records < _MIN_RECORDS:

@@ -37,6 +37,7 @@ from ktui.tui.views.log_levels import view as log_levels_view
 from ktui.tui.views.may_stop import poller
 from ktui.tui.views.quotas import view as quotas_view
 from ktui.tui.views.reassignments import view as reassignments_view
+from ktui.tui.views.review import view as review_view
 from ktui.tui.views.topic.tabs import access
 from ktui.tui.views.upgrade import view as upgrade_view
 from ktui.tui.views.users import view as users_view
@@ -54,6 +55,7 @@ from tests.tui.scripted_feed import SilentPool
 from tests.tui.views.test_access_views import RULES
 from tests.tui.views.test_group_history import history
 from tests.tui.views.test_may_stop_view import Brokers, quorum_of
+from tests.tui.views.test_review_view import REVIEW, Reviewer
 from tests.tui.views.test_upgrade_view import Check
 from tests.tui.views.topic.test_keys import STATS
 from tests.tui.views.topic.test_producers import WRITER
@@ -141,6 +143,7 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
     inspection = SimpleNamespace(group="billing", poll=_returning(facts))
     monkeypatch.setattr(causes_view, "GroupInspection", lambda *_, **__: inspection)
     monkeypatch.setattr(upgrade_view, "UpgradeCheck", lambda *_: Check())
+    monkeypatch.setattr(review_view, "TopicReviewer", Reviewer(replace(REVIEW, findings=REVIEW.findings[:2])))
     monkeypatch.setattr(poller, "StopCheck", Brokers().check)
     monkeypatch.setattr(poller, "fetch_current_quorum", quorum_of)
     worker = SimpleNamespace(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Mapping
 from dataclasses import replace
-from typing import Any
+from typing import Any, Final
 
 import click
 
@@ -17,6 +17,7 @@ from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
 
+_MAX_IDLE_S: Final = 3_650 * 86_400
 _if_exists_option = click.option(
     "--if-exists", is_flag=True, help="Skip a topic that does not exist instead of failing."
 )
@@ -146,6 +147,34 @@ def show_keys(target: ConnectionConfig, name: str, *, schema_registry: str | Non
 
         target = replace(target, schema_registry=validate_registry_url(schema_registry))
     run_command(lambda: show_keys(target, name, **given))
+
+
+@topic.command("review")
+@click.argument("patterns", metavar="[PATTERN]...", nargs=-1)
+@click.option(
+    "--idle",
+    "idle_s",
+    type=Seconds(min=1, max=_MAX_IDLE_S),
+    default="30d",
+    show_default=True,
+    metavar="TIME",
+    help="Report a topic as idle if it has received no record for this long.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
+@connection_options
+def review_topics(target: ConnectionConfig, **given: Any) -> None:
+    """Find unused topics, topics that do not shrink, and skewed partitions.
+
+    Findings are listed largest first, each with its evidence and a fix. Nothing is changed. A PATTERN selects
+    topics by name, and can contain the wildcards * and ?.
+
+    Exits 0 even if there are findings, or some topics could not be checked.
+    """
+    from ktui.tui.cli.topics.review import review_topics
+
+    require_address(target)
+    run_command(lambda: review_topics(target, **given))
 
 
 class _ConditionalCommand(ChangeCommand):

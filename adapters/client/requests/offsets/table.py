@@ -51,6 +51,16 @@ class DecodedOffsets(NamedTuple):
 
 def decode(version: int, data: bytes) -> Steps[DecodedOffsets]:
     """Incrementally decode any ListOffsets response. Raises ProtocolError."""
+    return (yield from _read_table(version, data)).result()
+
+
+def decode_with_timestamps(version: int, data: bytes) -> Steps[tuple[EndOffsets, Sequence[int]]]:
+    """Incrementally decode a response and the timestamp of each row. Raises ProtocolError."""
+    table = yield from _read_table(version, data)
+    return table.result().answer, table.timestamps()
+
+
+def _read_table(version: int, data: bytes) -> Steps[_TableBuilder]:
     table = _TableBuilder(version, data)
     is_plain = yield from table.read_plain()
     if not is_plain:
@@ -58,7 +68,7 @@ def decode(version: int, data: bytes) -> Steps[DecodedOffsets]:
         with decoding("ListOffsets"):
             yield from table.read_tagged()
     yield
-    return table.result()
+    return table
 
 
 class _TableBuilder:
@@ -138,6 +148,9 @@ class _TableBuilder:
     def _column(self, number: int) -> list[int]:
         """Return the values of one field across all entries."""
         return self._values[number :: len(self._form.fields)]
+
+    def timestamps(self) -> list[int]:
+        return self._column(2)
 
     def result(self) -> DecodedOffsets:
         """Return the collected values as a decoded response."""

@@ -1,5 +1,4 @@
-"""A hand-written ListOffsets (2) encoder for earliest or latest offsets, and the response format, for versions
-1 to 11.
+"""A hand-written ListOffsets (2) encoder, and the response format, for versions 1 to 11.
 
 Source: ListOffsetsRequest.json and ListOffsetsResponse.json of Kafka 4.4.
 """
@@ -7,7 +6,7 @@ Source: ListOffsetsRequest.json and ListOffsetsResponse.json of Kafka 4.4.
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Final
 
@@ -32,8 +31,8 @@ _INDEX_BYTES: Final = 4
 _ANY_EPOCH: Final = -1
 LATEST: Final = -1
 EARLIEST: Final = -2
-_REMOTE_TIMEOUT_MS: Final = 1_000
-"""The timeout for lookups in tiered storage, which the earliest and latest offsets never need."""
+_REMOTE_TIMEOUT_MS: Final = 5_000
+"""The timeout for lookups in tiered storage, which only a search by timestamp needs."""
 
 OffsetsEntry = tuple[str, Sequence[int]]
 """A topic name and some of its partition indexes."""
@@ -90,9 +89,13 @@ def version_for(offered: VersionRange | None) -> int:
 
 
 def encode(
-    version: int, entries: Iterable[OffsetsEntry], at: int = LATEST, *, read_committed: bool = False
+    version: int,
+    entries: Iterable[OffsetsEntry],
+    at: int | Mapping[str, int] = LATEST,
+    *,
+    read_committed: bool = False,
 ) -> bytes:
-    """Encode the body of a ListOffsets request for the latest or earliest offsets of these partitions.
+    """Encode the body of a ListOffsets request. `at` is one timestamp for all partitions, or one for each topic.
 
     With `read_committed`, the latest offset is the last stable offset. Raises NotSupportedError for version 1 then.
     """
@@ -100,7 +103,8 @@ def encode(
         raise NotSupportedError("the server does not report last stable offsets")
     is_flexible = offsets_format(version).is_flexible
     parts = [
-        _encode_topic_name(name, is_flexible=is_flexible) + _encode_partitions(version, tuple(indexes), at)
+        _encode_topic_name(name, is_flexible=is_flexible)
+        + _encode_partitions(version, tuple(indexes), at if isinstance(at, int) else at[name])
         for name, indexes in entries
     ]
     head = struct.pack(">i", _NO_REPLICA)

@@ -1,0 +1,134 @@
+"""Finds the consumers of all topics at once: groups from their coordinators, and others from broker metrics."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
+from functools import partial
+from typing import Final
+
+from ktui.adapters.client.client import LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.listing import GroupLister
+from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupListing
+from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, GroupReport, batches, read_groups
+from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
+from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
+
+_GROUPS: Final = "groups"
+_HIDDEN_REASON: Final = "ACLs may hide some groups; needs Describe on Cluster"
+_UNREPORTED_REASON: Final = "the server does not support authorized operations, so ACLs may hide groups"
+
+
+class GroupSurvey(GroupLister):
+    """A reader that adds every group to the facts of the topics that it consumes.
+
+    Unless `faults` is empty afterwards, any topic may have more groups.
+    """
+
+    def __init__(
+        self, pool: LinkPool, snapshot: ClusterSnapshot, topics: Mapping[str, TopicFacts], *, timeout_s: float
+    ) -> None:
+        super().__init__(pool, snapshot, timeout_s=timeout_s)
+        self._topics = topics
+        self._unreadable: dict[str, str] = {}
+
+    async def run(self) -> None:
+        """List and read all groups, and record a fault for each reason why some may be missing."""
+        listed, _ = await asyncio.gather(self.list_all(), self._check_visibility())
+        by_coordinator: dict[int, list[GroupListing]] = {}
+        for group in listed.values():
+            by_coordinator.setdefault(group.coordinator, []).append(group)
+        await asyncio.gather(
+            *(
+                self._try_request(JobKind.GROUPS, broker, self._read_coordinator(broker, groups))
+                for broker, groups in by_coordinator.items()
+            )
+        )
+        if self._unreadable:
+            name, reason = min(self._unreadable.items())
+            more = len(self._unreadable) - 1
+            self._add_fault(f"{name} and {more:,} more" if more else name, reason)
+
+    async def _check_visibility(self) -> None:
+        """Record a fault unless the brokers list every group. They omit hidden and offline groups silently."""
+        down = [broker.id for broker in self._snapshot.brokers if broker.state is not BrokerState.UP]
+        if down and self._snapshot.topics.get(OFFSETS_TOPIC) is None:
+            self._add_fault(f"broker {down[0]}", "the broker is down, and it may be a group coordinator")
+        try:
+            describe = partial(describe_cluster, include_operations=True)
+            cluster = await self._client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)
+        except AdapterError as error:
+            self._add_fault("cluster", f"cannot check whether ACLs hide groups: {error}")
+            return
+        if cluster.operations is None:
+            self._add_fault("cluster", _UNREPORTED_REASON)
+        elif AclOperation.DESCRIBE not in cluster.operations:
+            self._add_fault("cluster", _HIDDEN_REASON)
+
+    async def _read_coordinator(self, broker: int, groups: Sequence[GroupListing]) -> None:
+        """Read the offsets of one coordinator's groups, and the members of those that may have any."""
+        link = self._client.link(ApiKey.OFFSET_FETCH, broker)
+        for with_members in (True, False):
+            selected = [group for group in groups if (group.state not in EMPTY_STATES) is with_members]
+            for batch in batches(selected, GROUPS_PER_REQUEST):
+                for name, report in (await read_groups(link, batch, with_members=with_members)).items():
+                    if report.offsets is None or (with_members and report.seen is None):
+                        self._unreadable[name] = report.reason or "the coordinator omitted the group"
+                    self._add_group(name, report)
+
+    def _add_group(self, name: str, report: GroupReport) -> None:
+        """Add a group to the topics on which it has offsets or members."""
+        committed: dict[str, dict[int, int]] = {}
+        for (topic, index), position in (report.offsets or {}).items():
+            committed.setdefault(topic, {})[index] = position.offset
+        assigned: set[str] = set()
+        if (description := report.seen) is not None:
+            for member in description.members:
+                is_unknown = member.assigned is None or description.state in REBALANCING_STATES
+                assigned.update(member.assigned or (), committed if is_unknown else ())
+        for topic in assigned.union(committed):
+            if (facts := self._topics.get(topic)) is not None:
+                facts.groups.append(GroupPosition(name, topic in assigned, committed.get(topic, {})))
+
+    def _add_fault(self, where: str, reason: str) -> None:
+        self._faults[_GROUPS, where] = ReadFailure(_GROUPS, where, reason, time.time())
+
+
+async def read_traffic(
+    config: ConnectionConfig, brokers: Collection[int], topics: Mapping[str, TopicFacts]
+) -> list[ReadFailure]:
+    """Add each topic's bytes in and out from the brokers that have a metrics URL, and return the failures.
+
+    Zero bytes out is recorded only if every broker exports its topics' counters.
+    """
+    faults: list[ReadFailure] = []
+    bytes_in, bytes_out = Counter[str](), Counter[str]()
+    exporting: set[int] = set()
+
+    async def read_broker(broker: int) -> None:
+        try:
+            counters = await MetricsEndpoint(config.metrics_urls[broker], config.via).fetch()
+        except AdapterError as error:
+            faults.append(ReadFailure("metrics", f"broker {broker}", str(error), time.time()))
+            return
+        bytes_in.update({topic: round(count) for topic, count in counters.topic_bytes_in.items()})
+        bytes_out.update({topic: round(count) for topic, count in counters.topic_bytes_out.items()})
+        if counters.topic_bytes_out:
+            exporting.add(broker)
+
+    await asyncio.gather(*map(read_broker, config.metrics_urls.keys() & brokers))
+    is_complete = bool(exporting) and exporting.issuperset(brokers)
+    for name, facts in topics.items() if exporting else ():
+        if is_complete or bytes_out[name]:
+            facts.traffic = Traffic(bytes_in[name], bytes_out[name])
+    return faults

@@ -1,0 +1,168 @@
+"""Reads the offsets and timestamps that the rules need. Each search goes only to the partitions that need it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+
+from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
+from ktui.adapters.review import compaction, retention, skew, unused
+from ktui.adapters.review.facts import FUTURE_MS, ClusterFacts, Records, TopicFacts
+from ktui.adapters.review.model import DAY_MS, HOUR_MS
+
+Select = Callable[[TopicFacts], Iterable[int]]
+"""A function that returns the partitions of a topic to which a search applies."""
+
+
+class OffsetReader:
+    """A reader that adds offsets to the facts of topics, with one request per leader and search.
+
+    A topic with a failed partition gets an error and is not searched again, so a broker that hangs costs one
+    timeout.
+    """
+
+    def __init__(self, client: KafkaClient, topics: Sequence[TopicFacts]) -> None:
+        self._client = client
+        self._topics = {facts.name: facts for facts in topics}
+        self.leaders = LeaderMap(facts.topic for facts in topics)
+        self.deleted: set[str] = set()
+        """The topics that were deleted during the review."""
+
+    async def read_ranges(self) -> None:
+        """Read the end offsets of all partitions, and the start offsets of those that were ever written."""
+        for facts, found in await self.search(OffsetSpec.LATEST, _all_partitions):
+            facts.ends = {index: end.offset for index, end in found.items() if end.offset > 0}
+        for facts, found in await self.search(OffsetSpec.EARLIEST, lambda facts: facts.ends):
+            facts.starts = {i: start.offset for i, start in found.items() if start.offset < facts.ends[i]}
+
+    async def read_activity(self, cluster: ClusterFacts) -> None:
+        """Find the first records of the last hour, and of other windows where the last hour leaves a question."""
+        await self._read_window(cluster, HOUR_MS, lambda _: True)
+        await self._read_window(
+            cluster, cluster.idle_ms, lambda facts: unused.needs_idle_search(facts, cluster)
+        )
+        skewed = {
+            facts.name for facts in self._readable() if facts.starts and skew.may_be_skewed(facts, cluster)
+        }
+        await self._read_window(
+            cluster, DAY_MS, lambda facts: facts.name in skewed or retention.needs_growth(facts)
+        )
+        await self._read_window(cluster, skew.SHORT_WINDOW_MS, lambda facts: facts.name in skewed)
+
+    async def read_ages(self, cluster: ClusterFacts) -> None:
+        """Find the future records, the oldest records, and the extent of any that have expired."""
+
+        def may_have_future(facts: TopicFacts) -> Iterable[int]:
+            has_time_limit = facts.config is not None and facts.config.retention_ms is not None
+            return facts.windows.get(HOUR_MS, ()) if has_time_limit else ()
+
+        def needs_oldest(facts: TopicFacts) -> Iterable[int]:
+            is_waiting = compaction.may_await_compaction(facts, cluster)
+            return facts.starts if is_waiting else retention.partitions_to_date(facts, cluster)
+
+        def may_be_undated(facts: TopicFacts) -> Iterable[int]:
+            return facts.starts if unused.may_lack_timestamps(facts, cluster) else ()
+
+        for facts, found in await self.search(cluster.now_ms + FUTURE_MS, may_have_future):
+            facts.future = found
+        for facts, found in await self.search(0, needs_oldest):
+            facts.oldest = found
+        cutoffs = {
+            facts.name: max(0, cluster.now_ms - facts.config.retention_ms)
+            for facts in self._readable()
+            if facts.config is not None and facts.config.retention_ms is not None
+        }
+        for facts, found in await self.search(
+            cutoffs, lambda facts: retention.overdue_partitions(facts, cluster)
+        ):
+            facts.unexpired = found
+        await self._read_max_timestamps(cluster)
+        for facts, found in await self.search(0, may_be_undated):
+            facts.oldest = found
+
+    async def confirm_quiet(self, cluster: ClusterFacts) -> None:
+        """Read the end offsets of the topics that look unwritten again. A backfill has old timestamps."""
+
+        def looks_quiet(facts: TopicFacts) -> Iterable[int]:
+            has_expired = not retention.overdue_partitions(facts, cluster).keys() <= facts.unexpired.keys()
+            return _all_partitions(facts) if has_expired or unused.is_idle(facts, cluster) else ()
+
+        for facts, found in await self.search(OffsetSpec.LATEST, looks_quiet):
+            facts.has_grown |= any(end.offset > facts.ends.get(index, 0) for index, end in found.items())
+
+    async def search(self, at: int | Mapping[str, int], select: Select) -> list[tuple[TopicFacts, Records]]:
+        """Search the selected partitions, and return the records found in each topic that had no error."""
+        partitions = await run_steps(self._select(select))
+        results = await self._client.search_offsets(partitions, at, self.leaders)
+        found: dict[str, Records] = {name: {} for name, _ in partitions}
+
+        def sort_results() -> Steps[None]:
+            for chunk in step_chunks(results.items()):
+                for (name, index), result in chunk:
+                    if isinstance(result, AdapterError):
+                        self._fail(name, result)
+                    elif result.offset >= 0:
+                        found[name][index] = result
+                yield
+
+        await run_steps(sort_results())
+        return [
+            (self._topics[name], records) for name, records in found.items() if not self._topics[name].error
+        ]
+
+    async def _read_window(
+        self, cluster: ClusterFacts, window_ms: int, is_needed: Callable[[TopicFacts], bool]
+    ) -> None:
+        """Find the first records of a window in the topics that need it and do not have it yet."""
+
+        def select(facts: TopicFacts) -> Iterable[int]:
+            return (
+                facts.starts if facts.starts and window_ms not in facts.windows and is_needed(facts) else ()
+            )
+
+        for facts, found in await self.search(max(0, cluster.now_ms - window_ms), select):
+            facts.windows[window_ms] = found
+
+    async def _read_max_timestamps(self, cluster: ClusterFacts) -> None:
+        """Read the largest timestamps where they add to a finding. Brokers before Kafka 3.0 do not report them."""
+
+        def select(facts: TopicFacts) -> Iterable[int]:
+            if unused.is_idle(facts, cluster):
+                return facts.starts
+            return facts.future.keys() | retention.overdue_partitions(facts, cluster).keys()
+
+        results = await self._client.max_timestamps(await run_steps(self._select(select)), self.leaders)
+        for (name, index), timestamp_ms in results.items():
+            if isinstance(timestamp_ms, int):
+                self._topics[name].max_timestamps[index] = timestamp_ms
+
+    def _readable(self) -> Iterable[TopicFacts]:
+        return (facts for facts in self._topics.values() if facts.error is None)
+
+    def _select(self, select: Select) -> Steps[list[tuple[str, int]]]:
+        """Incrementally list the selected partitions of the topics that have no error."""
+        partitions: list[tuple[str, int]] = []
+        pace = StepTimer()
+        for facts in self._readable():
+            if indexes := select(facts):
+                name = facts.name
+                partitions += [(name, index) for index in indexes]
+            if pace.is_over():
+                yield
+                pace.restart()
+        return partitions
+
+    def _fail(self, name: str, error: AdapterError) -> None:
+        """Record a topic's first error."""
+        facts = self._topics[name]
+        facts.error = facts.error or str(error)
+        # A broker that merely lags behind the metadata returns the same code, but as a retriable error.
+        if isinstance(error, RequestError) and error.code in NO_SUCH_TOPIC and not error.is_retriable:
+            self.deleted.add(name)
+
+
+def _all_partitions(facts: TopicFacts) -> range:
+    return range(facts.topic.partition_count)

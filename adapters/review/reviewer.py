@@ -1,0 +1,159 @@
+"""Runs a topic review: reads the cheap facts of all topics, then the costly ones of suspects, and applies the rules."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Final
+
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.review.blocking import BlockingTransactions
+from ktui.adapters.review.compaction import find_compaction_problems
+from ktui.adapters.review.consumers import GroupSurvey, read_traffic
+from ktui.adapters.review.facts import ClusterFacts, TopicFacts
+from ktui.adapters.review.model import (
+    DEFAULT_IDLE_MS,
+    EndOffsets,
+    Finding,
+    FindingKind,
+    TopicReview,
+    Unchecked,
+)
+from ktui.adapters.review.names import is_managed
+from ktui.adapters.review.offsets import OffsetReader
+from ktui.adapters.review.retention import find_retention_problems
+from ktui.adapters.review.skew import find_skew
+from ktui.adapters.review.skew_causes import with_skew_causes
+from ktui.adapters.review.storage import check_hidden_topics, read_configs, read_sizes
+from ktui.adapters.review.unused import find_unused
+
+_RULES: Final = (find_retention_problems, find_compaction_problems, find_unused, find_skew)
+_STEPS: Final = 5
+
+
+class TopicReviewer:
+    """A single review of the topics in one snapshot."""
+
+    def __init__(
+        self,
+        config: ConnectionConfig,
+        pool: LinkPool,
+        snapshot: ClusterSnapshot,
+        *,
+        patterns: Sequence[str] = (),
+        idle_ms: int = DEFAULT_IDLE_MS,
+        progress: Callable[[str], None] = lambda _: None,
+    ) -> None:
+        """Prepare to review the topics that match any of the patterns, or all topics if there is no pattern."""
+        self._config = config
+        self._pool = pool
+        self._client = KafkaClient(pool, timeout_s=config.timeout_s)
+        self._snapshot = snapshot
+        self._patterns = patterns
+        self._idle_ms = idle_ms
+        self._progress = progress
+        self._brokers = [broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING]
+        self._faults = [fault for fault in snapshot.faults if (fault.what, fault.where) == NO_TOPICS_RETURNED]
+        self._topics: dict[str, TopicFacts] = {}
+
+    async def run(self, earlier: TopicReview | None = None) -> TopicReview:
+        """Review the topics. Failures are part of the result. An `earlier` review reveals writes since then."""
+        await run_steps(self._select_topics())
+        offsets = OffsetReader(self._client, list(self._topics.values()))
+        cluster = await self._read_cluster(offsets)
+        end_offsets = dict(self._compare_end_offsets(cluster, {} if earlier is None else earlier.end_offsets))
+        self._show_step(2, "finding recent records")
+        transactions = BlockingTransactions(self._client, offsets, self._topics)
+        await transactions.scan(self._pool, self._config.timeout_s)
+        await offsets.read_activity(cluster)
+        self._show_step(3, "checking retention")
+        await offsets.read_ages(cluster)
+        self._show_step(4, "checking open transactions")
+        await transactions.find(cluster, self._brokers)
+        await offsets.confirm_quiet(cluster)
+        topics = [facts for name, facts in self._topics.items() if name not in offsets.deleted]
+        results = await run_steps(judge_topics(topics, cluster))
+        self._show_step(5, "sampling the keys of skewed topics")
+        known = [finding for finding in results if finding.kind is not FindingKind.UNKNOWN]
+        findings = await with_skew_causes(self._pool, self._snapshot.topics, known)
+        unknown = tuple(finding for finding in results if finding.kind is FindingKind.UNKNOWN)
+        faults = tuple(self._faults)
+        return TopicReview(cluster.now_ms, self._idle_ms, len(topics), findings, unknown, faults, end_offsets)
+
+    def _is_selected(self, name: str) -> bool:
+        return not self._patterns or any(matches(pattern, name) for pattern in self._patterns)
+
+    def _select_topics(self) -> Steps[None]:
+        pace = StepTimer()
+        for topic in self._snapshot.topics:
+            if not topic.is_deleting and self._is_selected(topic.name):
+                error = None if topic.partition_count else "its partitions have not been loaded"
+                self._topics[topic.name] = TopicFacts(topic, is_managed(topic), error)
+            if pace.is_over():
+                yield
+                pace.restart()
+
+    async def _read_cluster(self, offsets: OffsetReader) -> ClusterFacts:
+        """Read the offset ranges, sizes, configs and consumers concurrently, so that their timeouts overlap."""
+        count = len(self._topics)
+        groups = GroupSurvey(self._pool, self._snapshot, self._topics, timeout_s=self._config.timeout_s)
+
+        def show_progress(done: int) -> None:
+            self._show_step(1, f"reading offsets, sizes, groups and configs: {done:,} of {count:,} topics")
+
+        (sizes, size_faults), metrics_faults, *_ = await asyncio.gather(
+            read_sizes(self._client, self._brokers),
+            read_traffic(self._config, self._brokers, self._topics),
+            offsets.read_ranges(),
+            groups.run(),
+            read_configs(self._client, list(self._topics.values()), show_progress),
+        )
+        hidden = await check_hidden_topics(self._client, self._snapshot, sizes, self._is_selected)
+        down = [
+            ReadFailure("log dirs", f"broker {broker.id}", "the broker is down", time.time())
+            for broker in self._snapshot.brokers
+            if broker.state is BrokerState.MISSING
+        ]
+        self._faults += (*groups.faults, *hidden, *size_faults, *down, *metrics_faults)
+        gap = next((f"{fault.where}: {fault.reason}" for fault in groups.faults), None)
+        return ClusterFacts(round(time.time() * 1000), self._idle_ms, sizes, gap)
+
+    def _compare_end_offsets(
+        self, cluster: ClusterFacts, earlier: Mapping[str, EndOffsets]
+    ) -> Iterator[tuple[str, EndOffsets]]:
+        """Yield each topic's end offsets, and mark the topics that have grown since an earlier review."""
+        for name, facts in self._topics.items():
+            if facts.error is not None:
+                continue
+            total, before, grew_at_ms = sum(facts.ends.values()), earlier.get(name), None
+            if before is not None and before.topic_id == facts.topic.id and total >= before.total:
+                grew_at_ms = cluster.now_ms if total > before.total else before.grew_at_ms
+            facts.has_grown = grew_at_ms is not None and cluster.now_ms - grew_at_ms < cluster.idle_ms
+            yield name, EndOffsets(facts.topic.id, total, grew_at_ms)
+
+    def _show_step(self, number: int, text: str) -> None:
+        self._progress(f"step {number} of {_STEPS}: {text}")
+
+
+def judge_topics(topics: Iterable[TopicFacts], cluster: ClusterFacts) -> Steps[list[Finding]]:
+    """Incrementally apply all rules to the topics, and return the findings, largest first."""
+    findings: list[Finding] = []
+    pace = StepTimer()
+    for facts in topics:
+        if facts.error is None:
+            for rule in _RULES:
+                findings += rule(facts, cluster)
+        if (reason := facts.error or facts.config_error) is not None:
+            footprint = facts.footprint(cluster.sizes)
+            findings.append(
+                Finding(facts.name, FindingKind.UNKNOWN, footprint, Unchecked(reason), is_reclaimable=False)
+            )
+        if pace.is_over():
+            yield
+            pace.restart()
+    return sorted(findings, key=lambda finding: (-finding.footprint.known_bytes, finding.topic))

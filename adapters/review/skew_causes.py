@@ -1,0 +1,42 @@
+"""Names the cause of the worst skews from a small sample of each topic's records."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.client.client import LinkPool
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.key_stats.model import SampleLimits
+from ktui.adapters.records.key_stats.sampler import sample_keys
+from ktui.adapters.review.model import Finding, Skew
+
+MAX_SAMPLED_TOPICS: Final = 5
+_LIMITS: Final = SampleLimits(records=5_000, bytes=8 << 20, seconds=8.0)
+
+
+async def with_skew_causes(
+    pool: LinkPool, topics: TopicMap, findings: Sequence[Finding]
+) -> tuple[Finding, ...]:
+    """Return the findings with a sample, or the reason why there is none, for the most skewed topics."""
+    skews = {index: f.evidence for index, f in enumerate(findings) if isinstance(f.evidence, Skew)}
+    results = list(findings)
+
+    async def sample(index: int) -> None:
+        skew, topic = skews[index], topics.get(findings[index].topic)
+        assert topic is not None
+        try:
+            stats = await sample_keys(pool, topic, _LIMITS, windows_s=(skew.window_ms / 1000,))
+        except AdapterError as error:
+            skew = replace(skew, sample_error=str(error))
+        else:
+            # A review is often shared, so it holds no keys. `ktui topic keys` shows them, with the profile's masks.
+            skew = replace(skew, sample=replace(stats, keys=()))
+        results[index] = replace(findings[index], evidence=skew)
+
+    worst = sorted(skews, key=lambda index: skews[index].ratio, reverse=True)
+    await asyncio.gather(*map(sample, worst[:MAX_SAMPLED_TOPICS]))
+    return tuple(results)

@@ -1,0 +1,123 @@
+"""Topics held in memory, reviewed by the real searches and rules without a server."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, Final, cast
+
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec, TopicPartition
+from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.steps import run_steps_sync
+from ktui.adapters.review.facts import ClusterFacts, GroupPosition, TopicFacts, Traffic
+from ktui.adapters.review.log_config import parse_log_config
+from ktui.adapters.review.model import DAY_MS, DEFAULT_IDLE_MS, Finding, FindingKind, TopicReview
+from ktui.adapters.review.names import is_managed
+from ktui.adapters.review.offsets import OffsetReader
+from ktui.adapters.review.reviewer import judge_topics
+from tests.tui.builders import GIB, NOW, topic
+
+NOW_MS: Final = round(NOW * 1000)
+DEFAULT_CONFIGS: Final = {
+    "cleanup.policy": "delete",
+    "retention.ms": str(7 * DAY_MS),
+    "retention.bytes": "-1",
+    "segment.ms": str(7 * DAY_MS),
+    "segment.bytes": str(GIB),
+    "max.message.bytes": "1048588",
+    "min.cleanable.dirty.ratio": "0.5",
+}
+READER: Final = GroupPosition("billing", True, {})
+
+
+@dataclass
+class Log:
+    """One partition. It has three replicas, on brokers 1 to 3."""
+
+    ages_ms: Sequence[int | None] = ()
+    """The age of each record from the log start, or None if it has no timestamp."""
+    start: int = 0
+    sizes: int | Sequence[int] = 1_000
+    error: AdapterError | None = None
+    deleted_age_ms: int | None = None
+    """The age of a deleted record whose segment remains."""
+    is_being_written: bool = False
+
+    def search(self, at: int) -> OffsetAndTimestamp | AdapterError:
+        if self.error is not None:
+            return self.error
+        if at == OffsetSpec.LATEST:
+            self.ages_ms = [*self.ages_ms, *self.ages_ms[-1:] * self.is_being_written] if self.ages_ms else ()
+            return OffsetAndTimestamp(self.start + len(self.ages_ms), -1)
+        if at == OffsetSpec.EARLIEST:
+            return OffsetAndTimestamp(self.start, -1)
+        for offset, age_ms in enumerate(self.ages_ms, self.start):
+            if age_ms is not None and NOW_MS - age_ms >= at:
+                return OffsetAndTimestamp(offset, NOW_MS - age_ms)
+        return OffsetAndTimestamp(-1, -1)
+
+    def max_timestamp(self) -> int | None:
+        return max(
+            (NOW_MS - age for age in (*self.ages_ms, self.deleted_age_ms) if age is not None), default=None
+        )
+
+
+@dataclass
+class Simulated:
+    """A topic, which also acts as the client that searches it."""
+
+    logs: Sequence[Log]
+    configs: Mapping[str, object] = field(default_factory=dict)
+    groups: Sequence[GroupPosition] = (READER,)
+    name: str = "orders"
+    traffic: Traffic | None = None
+    groups_gap: str | None = None
+    searches: list[int] = field(default_factory=list)
+
+    async def search_offsets(
+        self, partitions: Iterable[TopicPartition], at: int | Mapping[str, int], leaders: object
+    ) -> Mapping[TopicPartition, object]:
+        if not partitions:
+            return {}
+        self.searches.append(at if isinstance(at, int) else at[self.name])
+        return {(name, index): self.logs[index].search(self.searches[-1]) for name, index in partitions}
+
+    async def max_timestamps(self, partitions: Iterable[TopicPartition], leaders: object) -> object:
+        return {(name, index): self.logs[index].max_timestamp() for name, index in partitions}
+
+    async def read(self) -> tuple[TopicFacts, ClusterFacts, OffsetReader]:
+        described = topic(self.name, len(self.logs))
+        config = parse_log_config(
+            {**DEFAULT_CONFIGS, **{key: str(value) for key, value in self.configs.items()}}
+        )
+        facts = TopicFacts(
+            described, is_managed(described), config=config, groups=[*self.groups], traffic=self.traffic
+        )
+        cluster = ClusterFacts(NOW_MS, DEFAULT_IDLE_MS, self._sizes(), self.groups_gap)
+        reader = OffsetReader(cast("Any", self), [facts])
+        await reader.read_ranges()
+        await reader.read_activity(cluster)
+        await reader.read_ages(cluster)
+        await reader.confirm_quiet(cluster)
+        return facts, cluster, reader
+
+    async def findings(self) -> list[Finding]:
+        facts, cluster, _ = await self.read()
+        return run_steps_sync(judge_topics([facts], cluster))
+
+    def _sizes(self) -> DiskSizes:
+        by_broker: dict[int, dict[int, int]] = {1: {}, 2: {}, 3: {}}
+        for index, log in enumerate(self.logs):
+            for broker, size in enumerate([log.sizes] * 3 if isinstance(log.sizes, int) else log.sizes, 1):
+                by_broker[broker][index] = size
+        return DiskSizes(
+            directories=dict.fromkeys(by_broker, (LogDirUsage("/data", None, 1_000 * GIB, 500 * GIB),)),
+            replicas={broker: {self.name: sizes} for broker, sizes in by_broker.items()},
+        )
+
+
+def review_of(*findings: Finding, **fields: Any) -> TopicReview:
+    known = tuple(finding for finding in findings if finding.kind is not FindingKind.UNKNOWN)
+    unknown = tuple(finding for finding in findings if finding.kind is FindingKind.UNKNOWN)
+    return replace(TopicReview(NOW_MS, DEFAULT_IDLE_MS, 4, known, unknown, (), {}), **fields)

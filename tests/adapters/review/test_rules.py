@@ -1,0 +1,178 @@
+"""Which topics get which findings. `tests/integration/test_topic_review.py` has the same on real brokers."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
+
+import pytest
+
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.shell_words import join_ktui_args
+from ktui.adapters.review.facts import GroupPosition, Traffic
+from ktui.adapters.review.model import DAY_MS, HOUR_MS, MINUTE_MS, FindingKind, reclaimable_bytes
+from ktui.tui.text.topic_review import explain
+from tests.adapters.review.simulated import NOW_MS, Log, Simulated, review_of
+from tests.tui.builders import GIB
+
+MIB: Final = 1 << 20
+FRESH: Final = [MINUTE_MS] * 10
+OLD: Final = [40 * DAY_MS] * 10
+AHEAD: Final = -365 * DAY_MS
+COMPACTED: Final = {"cleanup.policy": "compact"}
+FOREVER: Final = {"retention.ms": -1}
+ONE_HOUR: Final = {"retention.ms": HOUR_MS}
+TIERED: Final = {"remote.storage.enable": "true"}
+
+
+def stopped(offset: int) -> list[GroupPosition]:
+    return [GroupPosition("nightly", False, {0: offset})]
+
+
+def spread(*counts: int, age_ms: int = MINUTE_MS) -> list[Log]:
+    return [Log([age_ms] * count) for count in counts]
+
+
+HEALTHY: Final = {
+    "busy": Simulated([Log(FRESH)]),
+    "low traffic with default configs": Simulated([Log([13 * DAY_MS, 6 * DAY_MS], 50, 2 * MIB)]),
+    "emptied between rare writes": Simulated([Log(start=50)]),
+    "never written, with a consumer": Simulated([Log()]),
+    "quiet event store with a consumer": Simulated([Log(OLD)], FOREVER),
+    "batch job": Simulated([Log([2 * DAY_MS, DAY_MS, HOUR_MS], 50)], groups=stopped(51)),
+    "stopped before a transaction marker": Simulated([Log(start=50)], groups=stopped(49)),
+    "compacted table": Simulated([Log(OLD)], COMPACTED, ()),
+    "compacted replicas between cleanings": Simulated([Log(FRESH, sizes=(5 * GIB, 9 * GIB, 6 * GIB))], COMPACTED),
+    "high dirty ratio": Simulated(
+        [Log(FRESH, sizes=(2 * GIB, 15 * GIB, 2 * GIB))], {**COMPACTED, "min.cleanable.dirty.ratio": 0.9}
+    ),
+    "compacted with a future record": Simulated([Log([AHEAD, *FRESH])], COMPACTED),
+    "compaction merged old segments": Simulated([Log([*OLD, *FRESH], 5, GIB)], {"cleanup.policy": "compact,delete"}),
+    "fetched without a group": Simulated([Log(FRESH)], groups=(), traffic=Traffic(1_000, 900)),
+    "tiered": Simulated([Log([*OLD, *FRESH], sizes=GIB)], {**TIERED, **ONE_HOUR, "retention.bytes": MIB}),
+    "one late record": Simulated([Log([40 * DAY_MS, *FRESH * 50], sizes=10 * MIB)]),
+    "backfill": Simulated([Log(OLD, sizes=10 * MIB, is_being_written=True)]),
+    "entirely expired until the next check": Simulated([Log([3 * HOUR_MS])], ONE_HOUR),
+    "full segments await the next check": Simulated(
+        [Log([3 * MINUTE_MS] * 10 + [0] * 5, sizes=20 * GIB)], {"retention.ms": MINUTE_MS}
+    ),
+    "within retention.bytes and a segment": Simulated([Log(FRESH, sizes=11 * GIB)], {"retention.bytes": 10 * GIB}),
+    "even": Simulated(spread(190, 100, 100, 100)),
+    "too few records for skew": Simulated(spread(390, 1, 1, 1)),
+    "a burst": Simulated([Log([2 * HOUR_MS] * 900 + [MINUTE_MS] * 500), *spread(900, 900, 900, age_ms=2 * HOUR_MS)]),
+    "partitions just added": Simulated([Log([HOUR_MS // 2] * 900 + [MINUTE_MS] * 100), *spread(100, 100, 100)]),
+    "retention cut the window short": Simulated([Log(FRESH * 90, 1), *(Log(FRESH, 900) for _ in range(3))]),
+    **{
+        name: Simulated([Log()], groups=(), name=name)
+        for name in (
+            "orders-dlq", "orders.DLT", "orders-retry-0", "_schemas", "connect-offsets", "app-store-changelog",
+            "app-KSTREAM-KEY-SELECT-0000000001-repartition", "mm2-offset-syncs.dc2.internal", "schema-changes.shop",
+        )
+    },
+}  # fmt: skip
+WASTEFUL: Final = {
+    "never written": (Simulated([Log(), Log()], groups=()), "never-written", "topic delete orders"),
+    "emptied": (Simulated([Log(start=5), Log()], groups=()), "emptied", "topic delete orders"),
+    "idle": (Simulated([Log(OLD)], FOREVER, ()), "idle", "topic delete orders"),
+    "large idle table": (Simulated([Log(OLD, sizes=GIB)], COMPACTED, ()), "idle", None),
+    "large and idle, with a consumer": (Simulated([Log(OLD, sizes=GIB)], FOREVER), "idle", None),
+    "unread": (Simulated([Log(FRESH)], groups=()), "no-consumer-seen", "topic producers orders"),
+    "only browsed": (
+        Simulated([Log(FRESH)], groups=(), traffic=Traffic(1_000, 5)), "no-consumer-seen", "topic producers orders",
+    ),
+    "overtaken group": (Simulated([Log(FRESH, 50)], groups=stopped(7)), "abandoned-group", "topic producers orders"),
+    "future": (
+        Simulated([Log([AHEAD, *FRESH], 7, 5 * GIB)]), "future-timestamp",
+        f"config set --topic orders retention.bytes={5 * GIB}",
+    ),
+    "future in tiered storage": (Simulated([Log([AHEAD, *FRESH])], TIERED), "future-timestamp", None),
+    "deleted future": (
+        Simulated([Log(OLD, 7, 2 * MIB, deleted_age_ms=AHEAD)]), "future-timestamp",
+        f"config set --topic orders retention.bytes={GIB}",
+    ),
+    "long segments": (
+        Simulated([Log([3 * HOUR_MS, *FRESH])], ONE_HOUR), "long-segments",
+        f"config set --topic orders segment.ms={HOUR_MS}",
+    ),
+    "stopped": (Simulated([Log([*OLD, *FRESH], sizes=GIB)]), "retention-stopped", None),
+    "large segments": (
+        Simulated([Log(FRESH, sizes=900 * MIB)], {"retention.bytes": 100 * MIB}), "retention-bytes",
+        f"config set --topic orders segment.bytes={50 * MIB}",
+    ),
+    "limit beyond the disks": (
+        Simulated(spread(1, 1, 1, 1), {**FOREVER, "retention.bytes": 500 * GIB}), "retention-bytes", None,
+    ),
+    "no limit": (Simulated([Log([*OLD, *FRESH])], FOREVER), "kept-forever", None),
+    "no policy": (Simulated([Log(FRESH)], {"cleanup.policy": ""}), "kept-forever", None),
+    "first segments": (Simulated([Log(FRESH, sizes=900 * MIB)], COMPACTED), "compaction-not-due", None),
+    "dead cleaner": (
+        Simulated([Log(FRESH, sizes=(GIB, 9 * GIB, GIB))], COMPACTED), "cleaner-stalled", "broker safe-to-stop 2",
+    ),
+    "offsets topic": (
+        Simulated([Log(FRESH, sizes=11 * GIB)], COMPACTED, (), "__consumer_offsets"), "offsets-bloated",
+        "transaction list --topic __consumer_offsets",
+    ),
+    "skewed": (Simulated(spread(10, 500, 10, 0)), "skewed", "topic keys orders"),
+    "hidden groups": (Simulated([Log()], groups=(), groups_gap="denied"), "unknown", None),
+    "silent leader": (Simulated([Log(), Log(error=NoResponseError("timeout"))], groups=()), "unknown", None),
+    "no timestamps": (Simulated([Log([None] * 5)], groups=()), "unknown", None),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("case", HEALTHY)
+async def test_a_healthy_topic_has_no_finding(case: str) -> None:
+    assert await HEALTHY[case].findings() == []
+
+
+@pytest.mark.parametrize("case", WASTEFUL)
+async def test_a_wasteful_topic_has_one_finding_and_its_command(case: str) -> None:
+    topic, kind, command = WASTEFUL[case]
+    (finding,) = await topic.findings()
+    explanation = explain(finding, review_of(finding))
+    assert finding.kind == kind
+    assert join_ktui_args(explanation.command) == f"ktui {command or ''}".strip()
+    assert explanation.evidence.lower().count("no consumer") == explanation.evidence.count("No consumer seen")
+    assert "No consumer seen" not in explanation.evidence or explanation.caveat
+
+
+def test_every_kind_has_a_case() -> None:
+    assert {kind for _, kind, _ in WASTEFUL.values()} == set(FindingKind) - {FindingKind.COMPACTION_BLOCKED}
+
+
+async def test_bytes_cover_all_replicas_and_count_once() -> None:
+    findings = await Simulated(
+        [Log([MINUTE_MS, AHEAD], sizes=1_000), Log(FRESH, sizes=100)], groups=()
+    ).findings()
+    assert [(finding.kind, finding.footprint.bytes, finding.offset) for finding in findings] == [
+        ("no-consumer-seen", 3_300, None),
+        ("future-timestamp", 1_500, 1),
+    ]
+    assert reclaimable_bytes(findings) == 3_300
+
+
+async def test_a_replica_without_a_size_makes_the_bytes_unknown() -> None:
+    (finding,) = await Simulated([Log(FRESH, sizes=(5, 5))], groups=()).findings()
+    assert (finding.footprint.bytes, reclaimable_bytes([finding])) == (None, None)
+
+
+async def test_a_visible_consumer_settles_a_topic_although_other_groups_are_hidden() -> None:
+    assert await replace(HEALTHY["busy"], groups_gap="denied").findings() == []
+
+
+async def test_a_busy_topic_gets_no_search_for_old_records() -> None:
+    topic = Simulated([Log(FRESH)])
+    await topic.findings()
+    assert topic.searches == [OffsetSpec.LATEST, OffsetSpec.EARLIEST, NOW_MS - HOUR_MS, NOW_MS + HOUR_MS]
+
+
+async def test_the_oldest_record_of_a_tiered_topic_is_not_read() -> None:
+    topic = replace(HEALTHY["tiered"], searches=[])
+    await topic.findings()
+    assert 0 not in topic.searches
+
+
+async def test_a_failed_topic_is_not_searched_again() -> None:
+    topic = Simulated([Log(FRESH), Log(error=NoResponseError("timeout"))])
+    await topic.findings()
+    assert topic.searches == [OffsetSpec.LATEST]

@@ -1,0 +1,137 @@
+"""The `:review` screen."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field, replace
+from types import SimpleNamespace
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.review.log_config import parse_log_config
+from ktui.adapters.review.model import (
+    DAY_MS,
+    Finding,
+    FindingKind,
+    Footprint,
+    Skew,
+    TopicReview,
+    Unchecked,
+    Usage,
+)
+from ktui.tui.actions.page_stack import Location
+from ktui.tui.views.review import view
+from tests.adapters.review.simulated import DEFAULT_CONFIGS, review_of
+from tests.tui.builders import GIB, small
+from tests.tui.harness import Console, console
+
+CLUSTER = SimpleNamespace(pool=None, target=ConnectionConfig(), pictures=SimpleNamespace(snapshot=small))
+USAGE = Usage(9, None, (), (), None, is_fetched=False, is_dead_letter=False)
+CONFIG = parse_log_config(DEFAULT_CONFIGS)
+REVIEW = review_of(
+    Finding("payments", FindingKind.IDLE, Footprint({0: 9 * GIB}, True), USAGE, CONFIG),
+    Finding("orders", FindingKind.NO_CONSUMER_SEEN, Footprint({0: GIB, 1: GIB}, True), USAGE, CONFIG),
+    Finding(
+        "orders",
+        FindingKind.SKEWED,
+        Footprint({1: GIB}, True),
+        Skew(DAY_MS, (1, 900, 1)),
+        CONFIG,
+        1,
+        None,
+        False,
+    ),
+    Finding("invoices", FindingKind.UNKNOWN, Footprint({}, False), Unchecked("invoices-0 has no leader")),
+)
+
+
+@dataclass
+class Reviewer:
+    """A stand-in for `TopicReviewer` that records the idle time of each review."""
+
+    review: TopicReview = REVIEW
+    idle_times: list[int] = field(default_factory=list)
+    may_finish: asyncio.Event | None = None
+
+    def __call__(self, *_: object, idle_ms: int, progress: Callable[[str], None]) -> Reviewer:
+        self.idle_times.append(idle_ms)
+        progress("step 2 of 5")
+        return self
+
+    async def run(self, earlier: object) -> TopicReview:
+        if self.may_finish is not None:
+            await self.may_finish.wait()
+        return replace(self.review, idle_ms=self.idle_times[-1])
+
+
+@pytest.fixture
+def reviewer(monkeypatch: pytest.MonkeyPatch) -> Reviewer:
+    reviewer = Reviewer()
+    monkeypatch.setattr(view, "TopicReviewer", reviewer)
+    return reviewer
+
+
+@asynccontextmanager
+async def opened(command: str = "review", awaited: str = "Evidence") -> AsyncIterator[Console]:
+    async with console(small(), cluster=CLUSTER) as ui:
+        await ui.command(command)
+        await ui.pass_time(1)
+        await ui.until(lambda: awaited in ui.text)
+        yield ui
+
+
+@pytest.mark.usefixtures("reviewer")
+async def test_the_findings_come_with_totals_evidence_and_a_fix() -> None:
+    async with opened("unused") as ui:
+        assert "3 findings in 4 topics, up to 11 GiB to free  1 unknown" in ui.text
+        assert "ktui topic delete payments" in ui.line_with("Command")
+        assert "are not visible" in ui.line_with("Caveat")
+        assert ui.line_with("invoices").split()[:3] == ["invoices", "?", "unknown"]
+
+
+async def test_progress_is_shown_until_the_review_ends(reviewer: Reviewer) -> None:
+    reviewer.may_finish = asyncio.Event()
+    async with opened(awaited="Reviewing topics, step 2 of 5") as ui:
+        reviewer.may_finish.set()
+        await ui.until(lambda: "3 findings" in ui.text)
+
+
+async def test_it_scans_only_on_request(reviewer: Reviewer) -> None:
+    async with opened() as ui:
+        await ui.pass_time(3_600)
+        await ui.command("brokers")
+        await ui.command("review")
+        assert "1h ago" in ui.text
+        assert reviewer.idle_times == [30 * DAY_MS]
+        await ui.command("refresh")
+        await ui.pass_time(1)
+        await ui.until(lambda: len(reviewer.idle_times) == 2)
+        await ui.command("review 7d")
+        await ui.until(lambda: "idle: 7d" in ui.text)
+        assert reviewer.idle_times[1:] == [30 * DAY_MS, 7 * DAY_MS]
+
+
+@pytest.mark.usefixtures("reviewer")
+async def test_each_marked_topic_goes_to_a_change_once() -> None:
+    async with opened() as ui:
+        await ui.press("space", "space", "space")
+        selection = ui.app.pages.view.selection_for_command("edit-config")
+        assert (selection.topics, selection.setting) == (("payments", "orders"), "retention.ms")
+
+
+@pytest.mark.usefixtures("reviewer")
+async def test_a_deleted_topic_leaves_the_list_and_the_total() -> None:
+    async with opened() as ui:
+        await ui.give(replace(small(), topics=TopicMap.of(t for t in small().topics if t.name != "payments")))
+        await ui.until(lambda: "2 findings in 4 topics, up to 2.0 GiB to free" in ui.text)
+
+
+@pytest.mark.usefixtures("reviewer")
+async def test_enter_opens_the_topic() -> None:
+    async with opened() as ui:
+        await ui.press("enter")
+        await ui.until(lambda: ui.app.pages.view.places[-1] == Location("topic", "payments"))

@@ -1,0 +1,157 @@
+"""The implementation of `ktui topic review`."""
+
+from __future__ import annotations
+
+import shutil
+import sys
+import textwrap
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import Any, Final
+
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.review.model import Finding, Skew, TopicReview, Unchecked, reclaimable_bytes
+from ktui.adapters.review.reviewer import TopicReviewer
+from ktui.tui.cli.cluster.status_json import fault_documents
+from ktui.tui.cli.colour import colourise, supports_colour
+from ktui.tui.cli.csv_output import print_csv
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
+from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.cli.progress_line import ProgressLine
+from ktui.tui.text.formats import counted, size
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.topic_review import describe_totals, explain
+from ktui.widgets.text.cells import Tone
+
+_CSV_COLUMNS: Final = (
+    "topic", "kind", "bytes", "partition", "offset", "summary", "evidence", "caveat", "fix", "command", "reclaimable",
+)  # fmt: skip
+_INDENT: Final = " " * 7
+_MAX_WIDTH: Final = 120
+_MAX_REASONS: Final = 5
+
+
+async def review_topics(
+    target: ConnectionConfig, *, patterns: Sequence[str], idle_s: float, as_json: bool, as_csv: bool
+) -> int:
+    """Review the topics that match the patterns, or all topics, print the findings and return the exit code."""
+    line, is_terminal = ProgressLine(), sys.stderr.isatty()
+
+    def show_progress(text: str) -> None:
+        if is_terminal:
+            line.show(f"Reviewing topics, {text}")
+
+    try:
+        show_progress("reading the cluster metadata")
+        async with open_cluster(target, with_timeline=False) as cluster:
+            snapshot = require_topics(await cluster.snapshot())
+            unmatched = [p for p in patterns if not any(matches(p, topic.name) for topic in snapshot.topics)]
+            reviewer = TopicReviewer(
+                target,
+                cluster.pool,
+                snapshot,
+                patterns=patterns,
+                idle_ms=round(idle_s * 1000),
+                progress=show_progress,
+            )
+            review = None if unmatched else await reviewer.run()
+    finally:
+        line.show("")
+    if review is None:
+        for pattern in dict.fromkeys(unmatched):
+            print_error(f"No topic that you are authorized to describe matches '{safe(pattern)}'.")
+        return ExitCode.REFUSED
+    if as_json:
+        print_json(review_document(review, target))
+        return ExitCode.DONE
+    if as_csv:
+        print_csv(_CSV_COLUMNS, (_finding_document(finding, review, target) for finding in review.findings))
+    else:
+        print_lines(_text_lines(review, target))
+    for note in _unknown_notes(review):
+        print_note(note)
+    print_read_failures(review.faults)
+    return ExitCode.DONE
+
+
+def review_document(review: TopicReview, target: ConnectionConfig) -> dict[str, Any]:
+    """Return a review as a JSON document. Scripts rely on its fields. Unknown values are null."""
+    return {
+        "complete": review.is_complete,
+        "topics": review.topic_count,
+        "reclaimable_bytes": reclaimable_bytes(review.findings),
+        "findings": [_finding_document(finding, review, target) for finding in review.findings],
+        "unknown": [{"topic": finding.topic, "reason": _reason(finding)} for finding in review.unknown],
+        "faults": fault_documents(review.faults),
+    }
+
+
+def _finding_document(finding: Finding, review: TopicReview, target: ConnectionConfig) -> dict[str, Any]:
+    explanation, evidence = explain(finding, review), finding.evidence
+    command = format_ktui_command(explanation.command, target) if explanation.command else None
+    skew = evidence if isinstance(evidence, Skew) else None
+    return {
+        "topic": finding.topic,
+        "kind": finding.kind,
+        "bytes": finding.footprint.bytes,
+        "partition": finding.partition,
+        "offset": finding.offset,
+        "summary": explanation.summary,
+        "evidence": explanation.evidence,
+        "caveat": explanation.caveat,
+        "fix": explanation.fix if command is None else f"{explanation.fix} Run: {command}",
+        "command": command,
+        "reclaimable": finding.is_reclaimable,
+        "skew": None if skew is None else skew.ratio,
+        "cause": None if skew is None or skew.sample is None else skew.sample.cause,
+    }
+
+
+def _text_lines(review: TopicReview, target: ConnectionConfig) -> Iterator[str]:
+    """Yield a paragraph for each finding, then each caveat once, and the totals."""
+    width = min(shutil.get_terminal_size().columns, _MAX_WIDTH) if sys.stdout.isatty() else None
+    is_coloured, caveats = supports_colour(), dict[str, None]()
+
+    def wrap(text: str, indent: str) -> list[str]:
+        if width is None:
+            return [indent + safe(text)]
+        return textwrap.wrap(
+            safe(text), width, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False
+        )
+
+    for finding in review.findings:
+        explanation = explain(finding, review)
+        title = f"{size(finding.footprint.bytes):>5}  {safe(finding.topic)}  {finding.kind}"
+        yield colourise(title, Tone.TITLE, is_coloured=is_coloured)
+        yield from wrap(explanation.evidence, _INDENT)
+        yield from wrap(f"Fix: {explanation.fix}", _INDENT)
+        if explanation.command:
+            yield f"{_INDENT}$ {safe(format_ktui_command(explanation.command, target))}"
+        yield ""
+        if explanation.caveat is not None:
+            caveats[explanation.caveat] = None
+    for caveat in caveats:
+        yield from wrap(f"Note: {caveat}", "")
+    sizes = " Sizes include all replicas." if review.findings else ""
+    incomplete = "" if review.is_complete else " The review is incomplete."
+    yield from wrap(f"{describe_totals(review, review.findings)}.{sizes}{incomplete}", "")
+
+
+def _unknown_notes(review: TopicReview) -> Iterator[str]:
+    """Yield the number of topics that could not be checked, for each of the most common reasons."""
+    counts = Counter(map(_reason, review.unknown))
+    first_topics = {_reason(finding): finding.topic for finding in reversed(review.unknown)}
+    listed = counts.most_common(_MAX_REASONS)
+    for reason, count in listed:
+        more = f" and {count - 1:,} more" if count > 1 else ""
+        yield safe(f"unknown: {first_topics[reason]}{more}: {reason}")
+    if rest := len(review.unknown) - sum(count for _, count in listed):
+        yield f"unknown: {counted(rest, 'more topic')} (see --json)"
+
+
+def _reason(finding: Finding) -> str:
+    assert isinstance(finding.evidence, Unchecked)
+    return finding.evidence.reason

@@ -1,0 +1,331 @@
+"""The wording of a topic review's findings, for both the console and the command line. It is not sanitised."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import UTC
+from typing import Final, NamedTuple
+
+from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.review.log_config import TIMESTAMP_LIMIT, LogConfig
+from ktui.adapters.review.model import (
+    HOUR_MS,
+    MINUTE_MS,
+    ExpiredRecords,
+    Finding,
+    FindingKind,
+    FutureRecords,
+    Growth,
+    LargePartition,
+    SizeLimit,
+    Skew,
+    TopicReview,
+    Unchecked,
+    UnevenReplicas,
+    Usage,
+    reclaimable_bytes,
+)
+from ktui.adapters.transactions.model import PartitionTransaction
+from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.text.formats import age, counted, duration_ms, first_few, ids, size_with_unit
+from ktui.tui.text.transactions import verdict_reason
+
+NO_CONSUMER_CAVEAT: Final = (
+    "Consumers that commit no offsets are not visible, such as MirrorMaker 2 or Spark, and offsets expire after "
+    "7 days by default."
+)
+_MAX_NAMES: Final = 3
+_MIN_SEGMENT_MS: Final = 10 * MINUTE_MS
+"""Shorter segments cost a broker many open files and memory maps."""
+_MIN_SEGMENT_BYTES: Final = 16 << 20
+
+
+class Explanation(NamedTuple):
+    """A finding in words."""
+
+    summary: str
+    """A phrase for a table cell."""
+    evidence: str
+    fix: str
+    command: tuple[str, ...] = ()
+    """The arguments of a ktui command that applies the fix or takes the next step, if there is one."""
+    caveat: str | None = None
+    """What the evidence cannot show. It is the same for many findings."""
+    config_key: str = "retention.ms"
+    """The config that the fix changes."""
+
+
+def explain(finding: Finding, review: TopicReview) -> Explanation:
+    """Return the summary, the evidence and the fix of a finding."""
+    evidence, config, now_ms = finding.evidence, finding.config, review.reviewed_at_ms
+    if isinstance(evidence, Unchecked):
+        fix = "Resolve the cause, and review the topic again."
+        return Explanation(evidence.reason, f"Not checked: {evidence.reason.rstrip('.')}.", fix)
+    if isinstance(evidence, Skew):
+        return _skewed(finding, evidence)
+    assert config is not None, "every other rule needs the topic's configs"
+    match evidence:
+        case Usage():
+            return _unused(finding, evidence, config, review)
+        case FutureRecords():
+            return _future(finding, evidence, config, now_ms)
+        case ExpiredRecords():
+            return _expired(finding, evidence, config, now_ms)
+        case SizeLimit():
+            return _size_limit(finding, evidence, config)
+        case Growth():
+            return _kept_forever(evidence)
+        case PartitionTransaction():
+            return _blocked(finding, evidence, now_ms)
+        case UnevenReplicas():
+            return _stalled_cleaner(finding, evidence)
+        case LargePartition():
+            return _large_partition(finding, evidence, config)
+
+
+def describe_totals(review: TopicReview, findings: tuple[Finding, ...]) -> str:
+    """Count these findings of a review, and say how much their fixes can free."""
+    text = f"{counted(len(findings), 'finding')} in {counted(review.topic_count, 'topic')}"
+    total = reclaimable_bytes(findings)
+    if total is None:
+        return f"{text}, some sizes unknown"
+    return f"{text}, up to {size_with_unit(total)} to free" if total else text
+
+
+def _unused(finding: Finding, usage: Usage, config: LogConfig, review: TopicReview) -> Explanation:
+    """Explain a topic that is not written or not read. Only one without any sign of use gets a delete command."""
+    summary, evidence = _describe_writes(finding.kind, usage, config, review)
+    is_consumed = bool(usage.groups) or usage.is_fetched
+    evidence = " ".join((evidence, *_describe_use(usage, config)))
+    caveat = None if is_consumed else NO_CONSUMER_CAVEAT
+    name = Positional(finding.topic)
+    if finding.kind in (FindingKind.NO_CONSUMER_SEEN, FindingKind.ABANDONED_GROUP):
+        fix = "Ask its producers' owners who reads it. If nobody does, stop them or shorten its retention."
+        return Explanation(summary, evidence, fix, ("topic", "producers", name), caveat)
+    if is_consumed or config.is_compacted or usage.is_dead_letter:
+        fix = "Ask its owners whether the records are still needed, and delete the topic if they are not."
+        return Explanation(summary, evidence, fix, caveat=caveat)
+    fix = f"If its owners agree, delete it to free {counted(usage.replicas, 'replica')}."
+    return Explanation(summary, evidence, fix, ("topic", "delete", name), caveat)
+
+
+def _describe_writes(
+    kind: FindingKind, usage: Usage, config: LogConfig, review: TopicReview
+) -> tuple[str, str]:
+    """Return the summary of an unused topic, and the evidence about its writes."""
+    idle = duration_ms(review.idle_ms)
+    if kind is FindingKind.NEVER_WRITTEN:
+        return "never written", "Every end offset is 0. The topic may be new: Kafka reports no creation time."
+    if kind is FindingKind.EMPTIED:
+        if config.retention_ms is None:
+            return "all records are deleted", "All its records have been deleted."
+        retention = duration_ms(config.retention_ms)
+        cause = (
+            f"It has had no writes for its retention of {retention}, unless the records were deleted by hand."
+        )
+        return "all records are deleted", f"It is empty. {cause}"
+    if kind is FindingKind.IDLE:
+        last = (
+            f"over {idle}"
+            if usage.last_write_ms is None
+            else _since(usage.last_write_ms, review.reviewed_at_ms)
+        )
+        return f"no writes for {last}", f"Its newest record is {last} old, by the producer's timestamp."
+    summary = "written, but no consumer seen"
+    if kind is FindingKind.ABANDONED_GROUP:
+        summary = f"written, but group {first_few(usage.abandoned_groups, 1)} stopped reading"
+    return summary, f"It has records from the last {idle}."
+
+
+def _describe_use(usage: Usage, config: LogConfig) -> Iterator[str]:
+    """Yield the evidence about a topic's consumers, and any reason why it may be needed without them."""
+    if usage.groups:
+        yield f"It is still consumed by {first_few(usage.groups, _MAX_NAMES)}."
+    elif usage.abandoned_groups:
+        names = first_few(usage.abandoned_groups, _MAX_NAMES)
+        yield f"No consumer seen: the offsets of group {names} are far behind, and no member reads the topic."
+    elif not usage.is_fetched:
+        yield "No consumer seen: no group has offsets or members on it."
+    if usage.bytes_out is not None:
+        yield f"Clients have fetched {size_with_unit(round(usage.bytes_out))} since the brokers started."
+    if config.is_compacted:
+        yield "It is compacted, so it may be a table that an application reads at every start."
+    if usage.is_dead_letter:
+        yield "Its name suggests a dead-letter or retry topic, which is needed even while it is quiet."
+
+
+def _future(finding: Finding, future: FutureRecords, config: LogConfig, now_ms: int) -> Explanation:
+    """Explain records with a future timestamp. The command caps the size without deleting anything at once."""
+    assert finding.partition is not None
+    at_ms = future.records[finding.partition].timestamp_ms
+    record = "A deleted record" if finding.offset is None else f"Offset {finding.offset}"
+    until_ms = future.latest_ms + (config.retention_ms or 0)
+    evidence = (
+        f"{record} of partition {finding.partition} is dated {_date(at_ms)}. Retention cannot delete its segment "
+        f"or any later one, so the topic may grow until {_date(until_ms)}."
+    )
+    others = [str(index) for index in future.records if index != finding.partition]
+    if others:
+        evidence += f" Other partitions with such records: {first_few(others, _MAX_NAMES)}."
+    prevention = f" and set {TIMESTAMP_LIMIT}={HOUR_MS}" if config.has_timestamp_limit else ""
+    remedy = "Delete the records up to the end of that segment"
+    command: tuple[str, ...] = ()
+    if config.retention_bytes is None and not config.is_tiered and future.largest_partition_bytes is not None:
+        limit = max(future.largest_partition_bytes, config.segment_bytes)
+        remedy = "Set retention.bytes until that segment is gone, or delete records"
+        command = _set_config(finding, "retention.bytes", limit)
+    where = "a deleted record" if finding.offset is None else f"offset {finding.offset}"
+    return Explanation(
+        f"{where} of partition {finding.partition} is {age((at_ms - now_ms) / 1000)} ahead",
+        evidence,
+        f"{remedy}. Then fix the producer's timestamps{prevention}.",
+        command,
+        "Later records may have future timestamps too.",
+        "retention.bytes",
+    )
+
+
+def _expired(finding: Finding, expired: ExpiredRecords, config: LogConfig, now_ms: int) -> Explanation:
+    """Explain records that are older than the retention time."""
+    oldest, retention = _since(expired.oldest_ms, now_ms), duration_ms(config.retention_ms)
+    summary = f"keeps records for {oldest}, not {retention}"
+    evidence = (
+        f"The first record of partition {finding.partition} is {oldest} old, with retention.ms at {retention} "
+        f"and segment.ms at {duration_ms(config.segment_ms)}."
+    )
+    if finding.kind is FindingKind.RETENTION_STOPPED:
+        brokers = f"{'broker' if len(expired.leaders) == 1 else 'brokers'} {ids(expired.leaders)}"
+        return Explanation(
+            summary,
+            f"{evidence} No future timestamp was found, so retention seems to have stopped on {brokers}.",
+            f"Look for retention or disk errors in the log of {brokers}. A restart may resume retention.",
+            caveat="Records that were written with old timestamps in the last few minutes look the same.",
+        )
+    evidence += " A segment is deleted only when its newest record has expired."
+    segment_ms = max(config.retention_ms or 0, _MIN_SEGMENT_MS)
+    if segment_ms >= config.segment_ms:
+        return Explanation(summary, evidence, "Accept the delay: shorter segments would strain the brokers.")
+    command = _set_config(finding, "segment.ms", segment_ms)
+    fix = f"Lower segment.ms to {duration_ms(segment_ms)}."
+    return Explanation(summary, evidence, fix, command, config_key="segment.ms")
+
+
+def _size_limit(finding: Finding, limit: SizeLimit, config: LogConfig) -> Explanation:
+    """Explain why `retention.bytes` allows more than it seems to."""
+    allowed, worst_case = size_with_unit(config.retention_bytes), size_with_unit(limit.worst_case_bytes)
+    rule = (
+        f"retention.bytes ({allowed}) applies to each partition, and only whole segments "
+        f"({size_with_unit(config.segment_bytes)}) are deleted. All replicas can reach {worst_case}."
+    )
+    if limit.capacity_bytes is not None:
+        return Explanation(
+            f"can grow to {worst_case}",
+            f"{rule} The cluster's disks hold {size_with_unit(limit.capacity_bytes)}.",
+            "Lower retention.bytes, or set retention.ms.",
+            config_key="retention.bytes",
+        )
+    largest = size_with_unit(limit.largest_partition_bytes)
+    # A broker rejects a batch that is larger than a segment.
+    segment_bytes = max((config.retention_bytes or 0) // 2, config.max_message_bytes, _MIN_SEGMENT_BYTES)
+    can_shrink = segment_bytes < config.segment_bytes
+    return Explanation(
+        f"a partition has {largest}, not {allowed}",
+        f"Partition {finding.partition} has {largest}. {rule}",
+        "Lower segment.bytes."
+        if can_shrink
+        else "Plan for the larger size: smaller segments would strain the brokers.",
+        _set_config(finding, "segment.bytes", segment_bytes) if can_shrink else (),
+        config_key="segment.bytes",
+    )
+
+
+def _kept_forever(growth: Growth) -> Explanation:
+    records = counted(growth.records_per_day, "record")
+    per_day = records if growth.bytes_per_day is None else f"about {size_with_unit(growth.bytes_per_day)}"
+    return Explanation(
+        f"grows by {per_day} per day",
+        f"Neither a retention limit nor compaction applies. It received {records} in the last day.",
+        "Unless every record must be kept, set retention.ms or retention.bytes, with cleanup.policy=delete.",
+    )
+
+
+def _blocked(finding: Finding, transaction: PartitionTransaction, now_ms: int) -> Explanation:
+    """Explain a transaction that blocks compaction. Only a hanging one gets an abort command."""
+    started_at, is_hanging = transaction.started_at, transaction.status is TransactionStatus.HANGING
+    name = "" if transaction.transactional_id is None else f" of {transaction.transactional_id}"
+    duration = "" if started_at is None else f" for {age(now_ms / 1000 - started_at)}"
+    affected = len(finding.footprint.by_partition)
+    evidence = (
+        f"A transaction{name} has been open{duration} at offset {finding.offset} of partition {finding.partition}, "
+        f"and nothing after it is compacted. Its verdict is {transaction.status}: {verdict_reason(transaction)}."
+    )
+    if affected > 1:
+        evidence += f" {affected:,} partitions are blocked."
+    state = "hanging" if is_hanging else "open"
+    summary = f"{state} transaction at offset {finding.offset} of partition {finding.partition}"
+    if is_hanging:
+        where = ("--partition", str(finding.partition), "--start-offset", str(finding.offset))
+        command = ("transaction", "abort", Positional(finding.topic), *where)
+        return Explanation(summary, evidence, "Abort the transaction.", command)
+    fix = "Find its producer, and let it end the transaction. Do not abort it, because it may still be committed."
+    return Explanation(summary, evidence, fix, ("transaction", "list", "--topic", finding.topic))
+
+
+def _stalled_cleaner(finding: Finding, uneven: UnevenReplicas) -> Explanation:
+    broker, *others = uneven.brokers
+    more = f" Other brokers with such replicas: {ids(others)}." if others else ""
+    return Explanation(
+        f"broker {broker} does not compact it",
+        f"Partition {finding.partition} has {size_with_unit(uneven.largest_bytes)} on broker {broker}, but "
+        f"{size_with_unit(uneven.smallest_bytes)} on another in-sync replica. Each broker compacts on its own.{more}",
+        f"Check log-cleaner.log and log.cleaner.enable on broker {broker}, and restart it when that is safe.",
+        ("broker", "safe-to-stop", str(broker)),
+    )
+
+
+def _large_partition(finding: Finding, large: LargePartition, config: LogConfig) -> Explanation:
+    """Explain a compacted partition that is too small to have been compacted, or far too large."""
+    size, segment = size_with_unit(large.replica_bytes), size_with_unit(config.segment_bytes)
+    if finding.kind is FindingKind.COMPACTION_NOT_DUE:
+        return Explanation(
+            "no segment is full yet",
+            f"The active segment is never compacted, and the largest partition has {size} of {segment}.",
+            f"Wait for segment.ms ({duration_ms(config.segment_ms)}), or lower it if keys repeat often.",
+            config_key="segment.ms",
+        )
+    return Explanation(
+        f"partition {finding.partition} has {size}",
+        f"Partition {finding.partition} has {size}, in segments of {segment}. Its coordinator loads slowly after a "
+        "failover.",
+        "Check log-cleaner.log on its replicas, and look for open transactions and for very many groups.",
+        ("transaction", "list", "--topic", finding.topic),
+    )
+
+
+def _skewed(finding: Finding, skew: Skew) -> Explanation:
+    """Explain a skew, with its cause if a sample shows one."""
+    summary = f"partition {skew.busiest} gets {skew.ratio:.1f} times the mean"
+    evidence = (
+        f"Partition {skew.busiest} of {len(skew.records):,} received {skew.share:.0%} of the "
+        f"{sum(skew.records):,} records of the last {duration_ms(skew.window_ms)}."
+    )
+    fix, sample = "Sample its keys to find the cause.", skew.sample
+    if sample is not None and sample.advice is not None:
+        evidence += f" {sample.explanation.rstrip('.')} ({counted(sample.records_read, 'record')} sampled)."
+        summary, fix = f"{summary} ({str(sample.cause).replace('-', ' ')})", sample.advice
+    elif skew.sample_error is not None:
+        evidence += f" Its keys could not be sampled: {skew.sample_error.rstrip('.')}."
+    return Explanation(summary, evidence, fix, ("topic", "keys", Positional(finding.topic)))
+
+
+def _set_config(finding: Finding, key: str, value: int) -> tuple[str, ...]:
+    return ("config", "set", "--topic", finding.topic, f"{key}={value}")
+
+
+def _since(at_ms: int, now_ms: int) -> str:
+    return age((now_ms - at_ms) / 1000)
+
+
+def _date(at_ms: int) -> str:
+    return format_timestamp_ms(at_ms - at_ms % 1000, UTC)

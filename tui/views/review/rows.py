@@ -1,0 +1,63 @@
+"""The rows of the topic review, and the details of the selected finding."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final, TypeAlias
+
+from ktui.adapters.review.model import Finding, FindingKind
+from ktui.tui.cells.values import size_cell, text_cell
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.topic_review import Explanation
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
+from ktui.widgets.text.fitting import wrap_line
+
+RowKey: TypeAlias = tuple[str, FindingKind]
+
+COLUMNS: Final = (
+    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=16, holds_names=True),
+    ColumnSpec("size", "SIZE", 6, Align.RIGHT, unit="bytes"),
+    ColumnSpec("kind", "FINDING", max(map(len, FindingKind))),
+    ColumnSpec("summary", "SUMMARY", 50, grow=True, min_width=22),
+)
+_TONES: Final = {
+    FindingKind.FUTURE_TIMESTAMP: Tone.WARN,
+    FindingKind.RETENTION_STOPPED: Tone.WARN,
+    FindingKind.COMPACTION_BLOCKED: Tone.WARN,
+    FindingKind.CLEANER_STALLED: Tone.WARN,
+    FindingKind.OFFSETS_BLOATED: Tone.WARN,
+    FindingKind.UNKNOWN: Tone.MUTED,
+}
+"""Faults that make a topic grow without limit stand out."""
+_LABEL_WIDTH: Final = 10
+
+
+def row_key(finding: Finding) -> RowKey:
+    return finding.topic, finding.kind
+
+
+def finding_row(finding: Finding, explanation: Explanation) -> Row:
+    """Build the row of a finding. A size that the fix would not free is muted."""
+    cells = (
+        text_cell(finding.topic),
+        size_cell(finding.footprint.bytes, Tone.NORMAL if finding.is_reclaimable else Tone.MUTED),
+        TextRun(str(finding.kind), _TONES.get(finding.kind, Tone.NORMAL)),
+        text_cell(explanation.summary),
+    )
+    return Row(row_key(finding), cells)
+
+
+def detail_lines(explanation: Explanation, command: str | None, width: int) -> Iterator[Line]:
+    """Yield a finding's evidence, fix, command and caveat, wrapped to the width."""
+    for label, text, tone in (
+        ("Evidence", explanation.evidence, Tone.NORMAL),
+        ("Fix", explanation.fix, Tone.NORMAL),
+        ("Command", command, Tone.ACCENT),
+        ("Caveat", explanation.caveat, Tone.MUTED),
+    ):
+        lines = (
+            () if text is None else wrap_line((TextRun(safe(text), tone),), max(20, width - _LABEL_WIDTH - 1))
+        )
+        for number, line in enumerate(lines):
+            yield (TextRun(f" {'' if number else label:<{_LABEL_WIDTH}}", Tone.TITLE), *line)
