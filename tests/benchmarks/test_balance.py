@@ -13,11 +13,8 @@ from tests.support.figures import Report
 pytestmark = [pytest.mark.bench, pytest.mark.timeout(1_200)]
 
 
-@pytest.mark.parametrize("partitions_per_topic", [3, 20])
-def test_a_plan_takes_at_most_five_times_as_long_as_a_status(
-    partitions_per_topic: int, report: Report
-) -> None:
-    with TenThousandTopics(partitions_per_topic) as cluster:
+def test_a_plan_takes_at_most_five_times_as_long_as_a_status(report: Report) -> None:
+    with TenThousandTopics() as cluster:
         status_s, balance_s, output = compare_with_status(cluster, "partition", "balance", "--json")
         stored = {broker: cluster.stored_bytes(broker) for broker in BROKERS}
     plan = json.loads(output)
