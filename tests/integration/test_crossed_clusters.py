@@ -67,6 +67,9 @@ CHANGES: Final = {
     "reassign": "partition reassign --move orders:0=1 --execute",
     "cancel-reassignment": "partition cancel orders:0",
     "clear-throttle": "partition reassignments --clear-throttle",
+    "balance-disks": "partition balance --execute",
+    "resume-balance": "partition balance --resume",
+    "cancel-balance": "partition balance --cancel",
     "elect-unclean": "partition elect --unclean orders --execute --confirm orders",
     "set-log-level": "broker log-level 1 root WARN",
     "unregister-broker": "broker unregister 9 --confirm 9",
@@ -359,6 +362,11 @@ async def test_addresses_that_are_crossed_after_the_last_check(crossed: Clusters
         operator = ChangeExecutor(admin, of, paths=paths, patience=WaitPolicy(1), snapshot=lambda: snapshot)
         plans: dict[str, ChangePlan] = {}
         for name in dict.fromkeys((*NEED_THE_BROKER, *reversed(KAFKA_OPERATIONS))):
+            if name in (
+                "resume-balance",
+                "cancel-balance",
+            ):  # Their saved run belongs to a simulated cluster.
+                continue
             with contextlib.suppress(AdapterError):  # Some examples need more than one broker.
                 plans[name] = await operator.plan(EXAMPLES[name].change)
         assert plans.keys() >= {*NEED_THE_BROKER, "create-acls", "set-quota", "set-user", "delete-topic"}

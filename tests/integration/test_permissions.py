@@ -263,9 +263,10 @@ CHANGED: Final = [
         "finalize-upgrade",
         "delete-group-offsets", "delete-acls", "delete-user", "delete-quota", "elect-leaders", "delete-groups",
         "elect-unclean", "set-log-level", "abort-transaction", "fence-producer",
+        "balance-disks", "resume-balance", "cancel-balance",
     }
 ]  # fmt: skip
-"""Those left out have the rights of another row, or need something under way."""
+"""Those left out have the rights of another row, or need several brokers or something under way."""
 
 
 @pytest.mark.parametrize(("name", "use"), CHANGED, ids=[use.what for _, use in CHANGED])

@@ -73,6 +73,7 @@ def test_no_broker_is_called_safe_to_stop(shell: Shell) -> None:
             "config set --topic orders retention.ms=1d", "IncrementalAlterConfigs", marks=pytest.mark.thorough
         ),
         ("partition reassignments", "ListPartitionReassignments"),
+        ("partition balance", "ListPartitionReassignments"),
         ("acl list", "DescribeAcls"),
     ],
 )

@@ -336,7 +336,7 @@ def join_with_conjunction(names: Sequence[str], last: str) -> str:
 def shell_step(problem: Problem) -> str:
     """Return the next step for CLI and JSON output: a ktui command if one applies, or else a description."""
     if problem.next is SuggestedAction.FREE_SPACE:
-        return "ktui partition balance, or grow the disk"
+        return "ktui partition balance, ktui topic review, or grow the disk"
     arguments = _cli_arguments(problem)
     return join_ktui_args(arguments) if arguments else next_step(problem).words
 

@@ -30,7 +30,6 @@ BALANCE_PERMISSIONS: Final = (
     PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.CLUSTER),
     PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER),
     PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
-    PermissionTemplate(AclOperation.DESCRIBE_CONFIGS, SubjectKind.CLUSTER),
     PermissionTemplate(AclOperation.DESCRIBE, SubjectKind.TOPIC),
     PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
 )

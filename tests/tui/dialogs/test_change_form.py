@@ -145,4 +145,8 @@ def test_each_field_has_an_option_or_is_an_argument_and_a_line_that_says_what_it
 
 def test_every_change_that_asks_for_something_has_fields() -> None:
     """The fields of `alter-configs` also ask for the settings of one topic or broker."""
-    assert {each.name for each in OPERATIONS if not each.fields} == {"alter-config", "clear-throttle"}
+    assert {each.name for each in OPERATIONS if not each.fields} == {
+        "alter-config",
+        "clear-throttle",
+        "cancel-balance",
+    }

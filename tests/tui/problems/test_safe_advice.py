@@ -96,4 +96,4 @@ def test_a_full_disk_does_not_invite_deleting_log_files() -> None:
     full = Problem(
         ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED, next=SuggestedAction.FREE_SPACE
     )
-    assert shell_step(full) == "ktui partition balance, or grow the disk"
+    assert shell_step(full) == "ktui partition balance, ktui topic review, or grow the disk"

@@ -142,6 +142,7 @@ async def test_a_full_disk_leads_to_a_plan_for_80_percent_which_may_have_nothing
         assert "balance" in ui.app.dispatch.offered()
         await ui.press("5")
         await see(ui, "press Z to balance disks")
+        assert ":review" in ui.text
         await open_plan(ui, "is more than 80% full")
         await see(ui, "nothing to move")
         assert "Type yes" not in ui.text

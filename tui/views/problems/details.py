@@ -26,7 +26,11 @@ MAX_CAUSED_PROBLEMS: Final = 12
 """The maximum number of problems that are listed as caused by the selected one."""
 _NO_ELECTIONS: Final = (ProblemKind.CLUSTER_UNREACHABLE, ProblemKind.NO_CONTROLLER)
 _INDENT: Final = TextRun("   ")
-_OTHER_REMEDIES: Final = (TextRun("Or grow the disk. Never delete files from a log directory.", Tone.MUTED),)
+_OTHER_REMEDIES: Final = (
+    TextRun("Or find data to delete with ", Tone.MUTED),
+    TextRun(":review", Tone.KEY),
+    TextRun(", or grow the disk. Never delete files from a log directory.", Tone.MUTED),
+)
 
 
 def problem_heading(problem: Problem, snapshot: ClusterSnapshot, now: float, width: int) -> Line:
