@@ -236,8 +236,8 @@ class _Placer:
             )
         racks = ", and any other broker would reduce its rack spread" if is_rack_bound else ""
         return (
-            f"No broker has room for a replica of {topic}-{index}: it would take {name_brokers(full)} above the disk "
-            f"limit of {percent(self._limit)}{racks}. Raise the limit with --limit, free disk space, or add a broker."
+            f"The disk limit of {percent(self._limit)} leaves no room for {topic}-{index} on "
+            f"{name_brokers(full)}{racks}. Raise the limit with --limit, free disk space, or add a broker."
         )
 
     def _refine(self, placed: Collection[int], bystanders: Sequence[int], enough: float) -> None:

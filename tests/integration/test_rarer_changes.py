@@ -113,7 +113,7 @@ def test_a_drain_skips_a_cordoned_broker_and_respects_the_limit(real: Real) -> N
         wait_until(
             lambda: "are cordoned" in real.ktui(*drain).stderr, WITHIN_S, "broker 3 reports the cordon"
         )
-        assert "above the disk limit of 1%" in real.refused(2, *drain, "--limit", "1")
+        assert "disk limit of 1% leaves no room" in real.refused(2, *drain, "--limit", "1")
         real.done(*drain, "--limit", "100", "--execute")
         real.wait_for_replicas("cordoned", {0: {2}, 1: {2}, 2: {2}})
     finally:

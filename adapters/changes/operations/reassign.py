@@ -126,7 +126,7 @@ class ReassignOperation(Operation[Reassign]):
     reads_snapshot = True
     spares_internal = False
     fields = REASSIGN_FIELDS
-    intro = "Brokers are chosen by rack, then by disk usage. You can review the plan first."
+    intro = "Brokers are chosen by rack, then by size. You can review the plan first."
 
     def build_change(self, values: Values) -> Reassign:
         limit = values.get("limit")

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings
 from ktui.adapters.parsing.fields import (
     Field,
-    FieldTimeContext,
     Values,
     parse_byte_rate,
+    parse_percent,
     parse_positive_number,
     parse_whole_number,
 )
@@ -20,7 +19,6 @@ from ktui.frozen import frozen
 DEFAULT_THROTTLE: Final = 50_000_000
 """The bytes per second per broker. That leaves over half of a 1 Gbit/s link or a basic cloud volume to clients."""
 DEFAULT_SETTINGS: Final = BatchSettings(DEFAULT_THROTTLE)
-_PERCENT: Final = re.compile(r"([0-9]{1,3}(?:\.[0-9]{1,6})?)\s*%?")
 
 
 def settings_texts(settings: BatchSettings) -> dict[str, str]:
@@ -32,15 +30,6 @@ def settings_texts(settings: BatchSettings) -> dict[str, str]:
 
 
 DEFAULT_TEXTS: Final = settings_texts(DEFAULT_SETTINGS)
-
-
-def parse_percent(text: str, now: FieldTimeContext) -> float:
-    """Parse `80` or `80%` into a fraction. A value below 1 is refused, because `0.8` is probably meant as 80%."""
-    del now
-    match = _PERCENT.fullmatch(text)
-    if match is None or not 1 <= float(match[1]) <= 100:
-        raise ValueError("expected a percentage from 1 to 100, such as 80 or 80%")
-    return float(match[1]) / 100
 
 
 GOAL_FIELDS: Final = (

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from itertools import combinations
-from math import comb, prod
+from math import comb, inf, prod
 from random import Random
 
 from ktui.adapters.placement.model import ClusterLayout, Replicas
@@ -31,22 +31,26 @@ def keeps_rack_spread(layout: ClusterLayout, before: Replicas, after: Replicas) 
 def best_plan(layout: ClusterLayout) -> tuple[float, int]:
     """Return the lowest share of the fullest broker among all placements, and the fewest bytes that reach it.
 
-    The disk limit is ignored, which can only favor this search.
+    A branch is only cut once it is no better than a complete placement. The disk limit is ignored, which can only
+    favor this search.
     """
-    ids = [broker.id for broker in layout.brokers]
-    cheapest = {(0,) * len(ids): 0}
-    for entry in layout.partitions:
-        size = entry.size or 0
-        options = [
-            ([size * (broker in after) for broker in ids], size * len(set(after) - set(entry.replicas)))
-            for after in combinations(ids, len(entry.replicas))
+    disks = {broker.id: broker.directories[0].total_bytes or 1 for broker in layout.brokers}
+    choices = [
+        [
+            (entry.size or 0, after, len(set(after) - set(entry.replicas)))
+            for after in combinations(disks, len(entry.replicas))
             if keeps_rack_spread(layout, entry.replicas, after)
         ]
-        extended: dict[tuple[int, ...], int] = {}
-        for loads, moved in cheapest.items():
-            for added, cost in options:
-                key = tuple(map(int.__add__, loads, added))
-                extended[key] = min(moved + cost, extended.get(key, moved + cost))
-        cheapest = extended
-    disks = [broker.directories[0].total_bytes or 1 for broker in layout.brokers]
-    return min((max(map(int.__truediv__, loads, disks)), moved) for loads, moved in cheapest.items())
+        for entry in sorted(layout.partitions, key=lambda entry: -(entry.size or 0))
+    ]
+
+    def search(depth: int, loads: dict[int, int], moved: int, best: tuple[float, int]) -> tuple[float, int]:
+        so_far = max(loads[broker] / total for broker, total in disks.items()), moved
+        if so_far >= best or depth == len(choices):
+            return min(so_far, best)
+        for size, after, copies in choices[depth]:
+            added = {broker: loads[broker] + size for broker in after}
+            best = search(depth + 1, loads | added, moved + size * copies, best)
+        return best
+
+    return search(0, dict.fromkeys(disks, 0), 0, (inf, 0))

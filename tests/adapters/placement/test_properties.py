@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
 from contextlib import suppress
 from random import Random
 
@@ -15,6 +14,7 @@ from ktui.adapters.placement.model import BalanceGoal, ClusterLayout, PlacementP
 from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
 from tests.adapters.placement.exhaustive import best_plan, keeps_rack_spread, small_case
 from tests.adapters.placement.layouts import after_bytes, applied, random_layout
+from tests.support.figures import Report
 
 SEEDS = range(25)
 
@@ -92,9 +92,7 @@ def test_a_drain_never_passes_the_limit(seed: int) -> None:
         pytest.param(2, 1_000, marks=pytest.mark.matrix),
     ],
 )
-def test_small_cases_against_an_exhaustive_search(
-    seed: int, cases: int, record_property: Callable[[str, object], None]
-) -> None:
+def test_small_cases_against_an_exhaustive_search(seed: int, cases: int, report: Report) -> None:
     """The planner's constants were tuned on seed 1 only."""
     close = cheap = both = 0
     for number in range(cases):
@@ -104,7 +102,8 @@ def test_small_cases_against_an_exhaustive_search(
         check_safety(layout, plan, 0.85)
         fullest = max(usage.after_bytes / (usage.capacity_bytes or 1) for usage in plan.brokers)
         assert fullest >= lowest
+        assert not plan_balance(applied(layout, plan), BalanceGoal()).moves, number
         is_close, is_cheap = fullest <= 1.05 * lowest, plan.moved_bytes <= 1.2 * fewest_bytes
         close, cheap, both = close + is_close, cheap + is_cheap, both + (is_close and is_cheap)
-    record_property("close, cheap, both", (close, cheap, both))
+    report(f"seed {seed}, {cases} cases: close, cheap, both", f"{close}, {cheap}, {both}", "both >= 95%")
     assert both >= 0.95 * cases

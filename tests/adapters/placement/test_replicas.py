@@ -60,7 +60,7 @@ def test_many_small_replicas_respect_the_limit() -> None:
 
 def test_a_drain_without_room_is_refused_until_the_limit_is_raised() -> None:
     layout = parse("40@1 50@2", 2, 100)
-    with pytest.raises(ConfigError, match=r"t-0: it would take broker 2 above the disk limit of 85%\. Raise"):
+    with pytest.raises(ConfigError, match=r"limit of 85% leaves no room for t-0 on broker 2\. Raise"):
         plan_drain(layout, 1)
     assert afters(plan_drain(layout, 1, limit=0.9)) == [(2,)]
 
