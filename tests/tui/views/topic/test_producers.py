@@ -48,11 +48,28 @@ async def show(ui: Console) -> None:
 
 async def test_open_transactions_are_told_with_their_age_and_offset(monkeypatch: pytest.MonkeyPatch) -> None:
     answer(monkeypatch, TopicProducers((WRITER,)))
-    async with console(small(), size=(120, 24), cluster=SimpleNamespace(pool=None)) as ui:
+    async with console(small(), cluster=SimpleNamespace(pool=None)) as ui:
         await show(ui)
         line = ui.line_with("payer")
         assert line.split()[:3] == ["7", "payer", "2"]
-        assert "live for 1m on partition 1 from offset 1,234" in line
+        assert "live 1m: p1 from 1,234" in line
+
+
+@pytest.mark.parametrize(
+    ("width", "text"),
+    [
+        (80, "live 1m: p123 from 1,234,567,890"),
+        (120, "live for 1m on partition 123 from offset 1,234,567,890"),
+    ],
+)
+async def test_a_large_start_offset_is_not_cut_off(
+    width: int, text: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    on = {123: ActiveProducer(7, 2, 0, AT_MS, 1_234_567_890)}
+    answer(monkeypatch, TopicProducers((replace(WRITER, on=on, verdicts={123: WRITER.verdicts[1]}),)))
+    async with console(small(), size=(width, 24), cluster=SimpleNamespace(pool=None)) as ui:
+        await show(ui)
+        assert text in ui.line_with("payer")
 
 
 async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
@@ -60,9 +77,9 @@ async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
 ) -> None:
     hanging = replace(WRITER, verdicts={1: TransactionVerdict(TransactionStatus.HANGING)})
     answer(monkeypatch, TopicProducers((hanging,)))
-    async with console(small(), size=(120, 24), cluster=SimpleNamespace(pool=None)) as ui:
+    async with console(small(), cluster=SimpleNamespace(pool=None)) as ui:
         await show(ui)
-        assert "hanging on partition 1 from offset 1,234" in ui.line_with("payer")
+        assert "hanging: p1 from 1,234" in ui.line_with("payer")
 
 
 @pytest.mark.parametrize(

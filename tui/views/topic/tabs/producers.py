@@ -47,7 +47,13 @@ class ProducersTab(TopicTab):
         self.table.empty_text = self._empty_text()
         result = self._reader.value
         producers = () if result is None else result.producers
-        rows = producer_rows.rows(producers, self.state.times, self.state.now(), self.name_filter.matches)
+        rows = producer_rows.rows(
+            producers,
+            self.state.times,
+            self.state.now(),
+            self.name_filter.matches,
+            self.context.view.available_width,
+        )
         self.table.show(TupleModel(rows))
 
     async def _fetch_producers(self, cluster: LiveCluster) -> TopicProducers:
