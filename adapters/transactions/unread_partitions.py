@@ -80,8 +80,12 @@ class UnreadPartitions(MutableMapping[TopicPartition, str]):
         if key not in self:
             raise KeyError(key)
         topic, index = key
-        self._by_topic[topic][index] = _READ
-        if not any(self._by_topic[topic]):
+        codes = self._by_topic[topic]
+        codes[index] = _READ
+        # Searching for a remaining entry instead would make deleting all of a topic's entries quadratic.
+        while codes and codes[-1] == _READ:
+            codes.pop()
+        if not codes:
             del self._by_topic[topic]
 
     def __iter__(self) -> Iterator[TopicPartition]:
