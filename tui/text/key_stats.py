@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.decoded_text import DecodedText
-from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentiles, SkewCause
+from ktui.adapters.records.key_stats.model import MIN_COVERAGE, KeyShare, KeyStats, Percentiles, SkewCause
 from ktui.tui.text.formats import age, counted, first_few, number, size, size_with_unit
 from ktui.tui.text.labels import EMPTY
 from ktui.tui.text.sanitise import safe
@@ -97,7 +97,11 @@ def _facts(stats: KeyStats, remark: str) -> Iterator[_Fact]:
         yield _Fact("Advice", stats.advice)
     yield _Fact("Sample", f"{describe_sample(stats)}{remark}")
     if stats.is_compacted:
-        yield _Fact("Note", "Compaction removes a key's older records, so shares can understate its writes.")
+        yield _Fact(
+            "Note",
+            "Compaction removes a key's older records, so only the newest records were read. "
+            "Shares can differ from how often keys are written.",
+        )
     distinct = number(stats.distinct_keys) if stats.is_distinct_exact else f"about {stats.distinct_keys:,}"
     nulls = _with_share(counted(stats.null_keys, "null key"), stats.null_key_share)
     tombstones = _with_share(counted(stats.tombstones, "tombstone"), stats.tombstone_share)
@@ -130,7 +134,10 @@ def describe_sample(stats: KeyStats) -> str:
         )
     limit = "" if stats.stopped_by is None else f", cut short by the {stats.stopped_by} limit"
     read = f"{counted(stats.records_read, 'record')} ({size_with_unit(stats.bytes_read)})"
-    return f"{read} from {period}, in {partitions}{limit}"
+    text = f"{read} from {period}, in {partitions}{limit}"
+    if stats.coverage is not None and stats.coverage < MIN_COVERAGE:
+        text += f". The sample represents only {format_share(stats.coverage)} of the records, so keys can be missing"
+    return text
 
 
 def _with_share(text: str, share: float | None) -> str:

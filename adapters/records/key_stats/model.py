@@ -11,6 +11,8 @@ from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
 MAX_TOP_KEYS: Final = 1_000
+MIN_COVERAGE: Final = 0.9
+"""The coverage below which a sample does not describe the whole topic."""
 
 
 @frozen
@@ -93,6 +95,11 @@ class KeyStats:
     partitions_read: int = 0
     skipped_partitions: int = 0
     """The number of partitions that have records in the window, but were left out in favour of busier ones."""
+    coverage: float | None = None
+    """The fraction of `records_written` that the sample represents, or None if that is unknown.
+
+    It leaves out the partitions that were not read, and the offsets that open transactions hold back.
+    """
     unread: Mapping[int, str] = field(default_factory=dict)
     """The reason for each partition that could not be read, or only in part."""
     stopped_by: SampleLimit | None = None

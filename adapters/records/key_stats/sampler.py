@@ -78,17 +78,17 @@ async def sample_keys(
     is_compacted = None if policy is None else "compact" in policy
     # Only the newest records of a compacted topic still show how often each key is written.
     stretches = plan_stretches(window.readable, limits.records, newest_only=bool(is_compacted))
-    sample = _Sample(reader, stretches, limits, progress)
+    sample = _Sample(reader, window, stretches, limits, progress)
     await sample.read(LeaderMap([topic]), deadline)
     if not sample.tally.records and (errors := sample.errors or window.errors):
         raise next(iter(errors.values()))
     max_bytes = configs.get("max.message.bytes", "")
     stats = replace(
-        sample.describe(window),
+        sample.describe(),
         is_compacted=is_compacted,
         max_message_bytes=int(max_bytes) if max_bytes.isdecimal() else None,
     )
-    return with_skew(sample.tally.estimate(stats, window.written), window, sample.tally)
+    return with_skew(sample.tally.estimate(stats), window, sample.tally)
 
 
 async def _read_configs(client: KafkaClient, name: str) -> Mapping[str, str]:
@@ -142,11 +142,17 @@ class _Sample:
     """One pass over the planned stretches. Each leader is read at its own pace, with one fetch at a time."""
 
     def __init__(
-        self, reader: _MeteredReader, stretches: Sequence[Stretch], limits: SampleLimits, progress: Progress
+        self,
+        reader: _MeteredReader,
+        window: WriteWindow,
+        stretches: Sequence[Stretch],
+        limits: SampleLimits,
+        progress: Progress,
     ) -> None:
-        self.tally = Tally()
+        self.tally = Tally(window.readable)
         self.errors: dict[int, AdapterError] = {}
         self._reader = reader
+        self._window = window
         self._stretches = stretches
         self._limits = limits
         self._progress = progress
@@ -177,9 +183,8 @@ class _Sample:
                 await self._read_stretch(stretch)
             except _OutOfBytesError:
                 self._stopped_by = SampleLimit.BYTES
-            except (
-                OffsetOutOfRangeError
-            ) as error:  # Retention has deleted the oldest stretch in the meantime.
+            except OffsetOutOfRangeError as error:
+                # Retention has deleted the oldest stretch in the meantime.
                 if stretch.partition not in self.tally.partitions:
                     self.errors[stretch.partition] = error
             except _LEADER_ERRORS as error:
@@ -199,7 +204,7 @@ class _Sample:
         while not stream.is_done:
             start = stream.position
             records = await stream.read(_RECORDS_PER_STEP)
-            self.tally.add(partition, records, stream.position - start)
+            self.tally.add(stretch, records, stream.position - start)
             del records  # Otherwise they would stay in memory while the next ones are decoded.
             for reason in stream.damage.values():
                 self.errors.setdefault(partition, ProtocolError(reason))
@@ -207,15 +212,17 @@ class _Sample:
             self._progress(self._scanned, self._planned)
             await asyncio.sleep(0)
 
-    def describe(self, window: WriteWindow) -> KeyStats:
+    def describe(self) -> KeyStats:
         """Return statistics that say only how much was read, and which partitions were not."""
-        planned = {stretch.partition for stretch in self._stretches}
-        held_back = [index for index, span in window.written.items() if span and not window.readable[index]]
+        window, planned = self._window, {stretch.partition for stretch in self._stretches}
+        not_started = (
+            "the log was truncated while it was being read"
+            if self._stopped_by is None
+            else f"the sample reached its {self._stopped_by} limit first"
+        )
+        held_back = filter(window.is_held_back, window.written)
         unread = (
-            dict.fromkeys(
-                planned - self.tally.partitions.keys(),
-                f"the sample reached its {self._stopped_by} limit first",
-            )
+            dict.fromkeys(planned - self.tally.partitions.keys(), not_started)
             | dict.fromkeys(held_back, "an open transaction holds back the records")
             | {index: str(error) for index, error in {**window.errors, **self.errors}.items()}
         )
@@ -226,6 +233,7 @@ class _Sample:
             records_written=window.total,
             bytes_read=self._reader.bytes_read,
             skipped_partitions=sum(map(bool, window.readable.values())) - len(planned),
+            coverage=self.tally.represented / window.total if window.total and not window.errors else None,
             unread=dict(sorted(unread.items())),
             stopped_by=self._stopped_by,
             largest_batch_bytes=self._reader.largest_batch or None,

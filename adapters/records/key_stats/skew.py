@@ -6,8 +6,8 @@ from dataclasses import replace
 from math import ceil
 from typing import Final, NamedTuple
 
-from ktui.adapters.records.key_stats.model import KeyStats, Skew, SkewCause
-from ktui.adapters.records.key_stats.tally import Tally
+from ktui.adapters.records.key_stats.model import MIN_COVERAGE, KeyStats, Skew, SkewCause
+from ktui.adapters.records.key_stats.tally import PartitionEstimate, Tally
 from ktui.adapters.records.key_stats.write_window import MIN_RECORDS_PER_PARTITION, WriteWindow
 
 MIN_SKEW: Final = 2.0
@@ -19,7 +19,8 @@ _MIN_RECORDS: Final = 20
 """The records from the busiest partition that are needed to name a cause."""
 _MIN_REPEATS: Final = 5
 """How often a key must occur to count as hot, and how often keys must occur on average to count as few."""
-_MIN_COVERAGE: Final = 0.9
+_MIN_DENSITY: Final = 1 / 3
+"""The density below which compaction is suspected. Transaction markers alone can reduce it only to one half."""
 
 
 class _Diagnosis(NamedTuple):
@@ -54,23 +55,25 @@ def _diagnose(stats: KeyStats, skew: Skew, window: WriteWindow, tally: Tally) ->
         return _Diagnosis(None, "The topic has too few records to tell skew from chance.")
     if not is_skewed(skew.share, stats.partition_count):
         return _Diagnosis(SkewCause.NONE, "No partition is hot.")
-    busiest = tally.partitions.get(skew.partition)
-    if busiest is None or busiest.records < _MIN_RECORDS:
+    if window.is_held_back(skew.partition):
+        return _Diagnosis(None, "An open transaction holds back the records that would show the cause.")
+    busiest = tally.estimate_partition(skew.partition)
+    if busiest is None or busiest.records_read < _MIN_RECORDS:
         return _Diagnosis(None, f"Too few records of partition {skew.partition} were read to name the cause.")
     # A cause must account for at least half of what the partition receives above the mean.
-    needed = busiest.records * (1 - 1 / skew.ratio) / 2
-    if busiest.null_keys >= needed:
+    needed = (1 - 1 / skew.ratio) / 2
+    if busiest.null_key_share >= needed:
         return _Diagnosis(
             SkewCause.NO_KEYS,
-            f"{busiest.null_keys / busiest.records:.0%} of the records in partition {skew.partition} have no key.",
+            f"{busiest.null_key_share:.0%} of the records in partition {skew.partition} have no key.",
             "Check the producers' partitioner, and whether they write to a fixed partition.",
         )
-    top = tally.keys.most_frequent(skew.partition)
-    if top is not None and top.count >= max(needed, _MIN_REPEATS):
+    top = busiest.top
+    if top is not None and top.count >= _MIN_REPEATS and busiest.top_share >= needed:
         share = next((key.share for key in stats.keys if key.record.key == top.record.key), 0.0)
         if _stands_out(share, stats):
             return _hot_key(share)
-    return _diagnose_without_hot_key(stats, skew, window, tally)
+    return _diagnose_without_hot_key(stats, skew, busiest)
 
 
 def _stands_out(share: float, stats: KeyStats) -> bool:
@@ -92,20 +95,20 @@ def _hot_key(share: float) -> _Diagnosis:
     )
 
 
-def _diagnose_without_hot_key(stats: KeyStats, skew: Skew, window: WriteWindow, tally: Tally) -> _Diagnosis:
+def _diagnose_without_hot_key(stats: KeyStats, skew: Skew, busiest: PartitionEstimate) -> _Diagnosis:
     """Tell too few keys from other causes. Keys are few only if they repeat, and most of the topic was sampled."""
     distinct = stats.distinct_keys
-    covered = sum(len(window.written[partition]) for partition in tally.partitions)
     repeats = stats.records_read - stats.null_keys >= _MIN_REPEATS * distinct
     is_few = distinct < _FEW_KEYS_PER_PARTITION * stats.partition_count
-    if is_few and repeats and covered >= _MIN_COVERAGE * window.total:
+    if is_few and repeats and (stats.coverage or 0.0) >= MIN_COVERAGE:
         return _Diagnosis(
             SkewCause.FEW_KEYS,
             f"The sample has only {distinct:,} {'key' if distinct == 1 else 'keys'} for "
             f"{stats.partition_count:,} partitions.",
             "Use a key with more distinct values. More partitions will not help.",
         )
-    if stats.is_compacted and not repeats:
+    may_be_cleaned = stats.is_compacted is not False and busiest.density < _MIN_DENSITY
+    if may_be_cleaned or (stats.is_compacted and not repeats):
         return _Diagnosis(None, "Compaction may have removed the records that would show the cause.")
     if is_few:
         return _Diagnosis(

@@ -1,4 +1,4 @@
-"""Counts the sampled records of each partition, and weights the counts by how much each partition was written."""
+"""Counts the sampled records of each stretch, and weights the counts by the offsets that the stretch represents."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from heapq import nlargest
 from itertools import accumulate
-from operator import attrgetter
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.records.key_stats.counter import DistinctCounter, KeyCount, KeyCounter
 from ktui.adapters.records.key_stats.model import MAX_TOP_KEYS, KeyShare, KeyStats, Percentiles
+from ktui.adapters.records.key_stats.stretches import Stretch
 from ktui.adapters.records.record import Record
 
 _SIGNIFICANT_DIGITS: Final = 3
@@ -35,9 +35,11 @@ class SizeHistogram:
 
 
 @dataclass(slots=True)
-class PartitionTally:
-    """The counts of one partition's sample."""
+class StretchTally:
+    """The counts of one stretch."""
 
+    planned: int
+    """The stretch's length. A limit or an error can end the stretch earlier."""
     offsets: int = 0
     """The offsets that were scanned, including transaction markers, aborted records and gaps from compaction."""
     records: int = 0
@@ -47,70 +49,119 @@ class PartitionTally:
     value_sizes: SizeHistogram = field(default_factory=SizeHistogram)
 
 
+class PartitionEstimate(NamedTuple):
+    """The estimates for one partition. The shares are fractions of that partition's records."""
+
+    records_read: int
+    density: float
+    """The fraction of the offsets that hold a committed record."""
+    null_key_share: float
+    top: KeyCount | None
+    top_share: float
+
+
 class Tally:
-    """The counts of a whole sample."""
+    """The counts of a whole sample.
 
-    def __init__(self) -> None:
-        self.partitions: dict[int, PartitionTally] = {}
-        self.keys = KeyCounter()
-        self.distinct = DistinctCounter()
+    Each stretch has its own weight. The byte limit ends stretches of large records early, so with one weight per
+    partition, their keys and sizes would look rare.
+    """
+
+    def __init__(self, readable: Mapping[int, range]) -> None:
+        """Create the tally for a sample of these offsets of each partition."""
+        self.partitions: dict[int, dict[int, StretchTally]] = {}
+        """The counts of the stretches that were read, by partition and first offset."""
         self.records = 0
+        self._readable = readable
+        self._keys = KeyCounter()
+        self._distinct = DistinctCounter()
 
-    def add(self, partition: int, records: Sequence[Record], offsets: int) -> None:
-        """Count the records that were found in this many offsets of a partition."""
+    def add(self, stretch: Stretch, records: Sequence[Record], offsets: int) -> None:
+        """Count the records that were found in this many offsets of a stretch."""
         if not offsets:
             return
         keys = [record.key for record in records if record.key is not None]
         value_sizes = [len(record.value) for record in records if record.value is not None]
-        tally = self.partitions.setdefault(partition, PartitionTally())
+        stretches = self.partitions.setdefault(stretch.partition, {})
+        tally = stretches.setdefault(stretch.offsets.start, StretchTally(len(stretch.offsets)))
         tally.offsets += offsets
         tally.records += len(records)
         tally.null_keys += len(records) - len(keys)
         tally.tombstones += len(records) - len(value_sizes)
         tally.key_sizes.add(map(len, keys))
         tally.value_sizes.add(value_sizes)
-        self.keys.add(records)
-        self.distinct.add(keys)
+        self._keys.add(records, stretch.offsets.start)
+        self._distinct.add(keys)
         self.records += len(records)
 
-    def estimate(self, stats: KeyStats, written: Mapping[int, range]) -> KeyStats:
-        """Return `stats` with the counts of the sample, and with the estimates for the offsets in `written`."""
+    @property
+    def represented(self) -> int:
+        """Return the number of offsets that the sample represents: the readable ones of the partitions it read."""
+        return sum(len(self._readable[partition]) for partition in self.partitions)
+
+    def _weights(self, partition: int) -> dict[int, float]:
+        """Return the number of records that one sampled record represents, for each stretch of a partition."""
+        stretches = self.partitions.get(partition, {})
+        planned = sum(tally.planned for tally in stretches.values())
+        return {
+            start: len(self._readable[partition]) * tally.planned / (planned * tally.offsets)
+            for start, tally in stretches.items()
+        }
+
+    def estimate(self, stats: KeyStats) -> KeyStats:
+        """Return `stats` with the counts of the sample, and with the estimates for all of its window."""
         if not self.records:
             return replace(stats, partitions_read=len(self.partitions))
-        # A sampled record stands for this many records, however many of the offsets hold none.
-        weights = {index: len(written[index]) / tally.offsets for index, tally in self.partitions.items()}
-
-        def weighted(count: Callable[[PartitionTally], int]) -> float:
-            return sum(weights[index] * count(tally) for index, tally in self.partitions.items())
-
-        def percentiles(sizes: Callable[[PartitionTally], SizeHistogram]) -> Percentiles | None:
-            return _percentiles([(weights[index], sizes(tally)) for index, tally in self.partitions.items()])
-
-        covered = weighted(attrgetter("records"))
-        # The partitions that were not read count too, or the keys of the others would look hotter than they are.
-        total = covered * sum(map(len, written.values())) / weighted(attrgetter("offsets"))
+        weights = {partition: self._weights(partition) for partition in self.partitions}
+        tallies = [
+            (weights[partition][start], tally)
+            for partition, stretches in self.partitions.items()
+            for start, tally in stretches.items()
+        ]
+        covered = sum(weight * tally.records for weight, tally in tallies)
+        # The offsets that are not represented count too, or the sampled keys would look hotter than they are.
+        total = covered * stats.records_written / self.represented
         return replace(
             stats,
             records_read=self.records,
             partitions_read=len(self.partitions),
-            keys=_top_keys(self.keys.counts, {index: weight / total for index, weight in weights.items()}),
-            distinct_keys=self.distinct.count,
-            is_distinct_exact=self.distinct.is_exact,
-            null_keys=sum(tally.null_keys for tally in self.partitions.values()),
-            null_key_share=weighted(attrgetter("null_keys")) / covered,
-            tombstones=sum(tally.tombstones for tally in self.partitions.values()),
-            tombstone_share=weighted(attrgetter("tombstones")) / covered,
-            key_sizes=percentiles(attrgetter("key_sizes")),
-            value_sizes=percentiles(attrgetter("value_sizes")),
+            keys=_top_keys(
+                self._keys.counts, lambda each: _weighted_count(each, weights[each.record.partition]) / total
+            ),
+            distinct_keys=self._distinct.count,
+            is_distinct_exact=self._distinct.is_exact,
+            null_keys=sum(tally.null_keys for _, tally in tallies),
+            null_key_share=sum(weight * tally.null_keys for weight, tally in tallies) / covered,
+            tombstones=sum(tally.tombstones for _, tally in tallies),
+            tombstone_share=sum(weight * tally.tombstones for weight, tally in tallies) / covered,
+            key_sizes=_percentiles([(weight, tally.key_sizes) for weight, tally in tallies]),
+            value_sizes=_percentiles([(weight, tally.value_sizes) for weight, tally in tallies]),
+        )
+
+    def estimate_partition(self, partition: int) -> PartitionEstimate | None:
+        """Return the estimates for one partition, or None if none of its records were read."""
+        weights = self._weights(partition)
+        tallies = [(weight, self.partitions[partition][start]) for start, weight in weights.items()]
+        if not (records := sum(weight * tally.records for weight, tally in tallies)):
+            return None
+        own = (each for each in self._keys.counts if each.record.partition == partition)
+        top = max(own, key=lambda each: _weighted_count(each, weights), default=None)
+        return PartitionEstimate(
+            sum(tally.records for _, tally in tallies),
+            records / len(self._readable[partition]),
+            sum(weight * tally.null_keys for weight, tally in tallies) / records,
+            top,
+            0.0 if top is None else _weighted_count(top, weights) / records,
         )
 
 
-def _top_keys(counts: Iterable[KeyCount], record_shares: Mapping[int, float]) -> tuple[KeyShare, ...]:
-    """Merge each key's counts from all partitions, given the share of one sampled record of each partition."""
+def _weighted_count(key: KeyCount, weights: Mapping[int, float]) -> float:
+    """Estimate the number of records with a key in one partition, given the weights of its stretches."""
+    return sum(count * weights[start] for start, count in key.by_stretch.items())
 
-    def share_of(each: KeyCount) -> float:
-        return each.count * record_shares[each.record.partition]
 
+def _top_keys(counts: Iterable[KeyCount], share_of: Callable[[KeyCount], float]) -> tuple[KeyShare, ...]:
+    """Merge each key's counts from all partitions, and return the keys with the largest shares."""
     by_key: defaultdict[bytes | None, list[KeyCount]] = defaultdict(list)
     for each in counts:
         by_key[each.record.key].append(each)

@@ -29,6 +29,10 @@ class WriteWindow(NamedTuple):
     def total(self) -> int:
         return sum(map(len, self.written.values()))
 
+    def is_held_back(self, partition: int) -> bool:
+        """Return whether an open transaction holds back most of the offsets written to a partition."""
+        return 2 * len(self.readable[partition]) < len(self.written[partition])
+
 
 async def find_write_window(reader: PartitionReader, now: float, windows_s: Sequence[float]) -> WriteWindow:
     """Return the first of the windows that has enough records to compare the partitions.

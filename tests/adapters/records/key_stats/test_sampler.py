@@ -145,6 +145,19 @@ def test_sizes_and_shares_are_weighted_by_the_writes_to_each_partition(
     assert (stats.max_message_bytes, stats.is_compacted) == (None, None)
 
 
+def test_a_key_with_large_records_keeps_its_share_at_the_byte_limit(
+    cluster: LogCluster, sample: Sample
+) -> None:
+    log = cluster.create(TOPIC)[0]
+    fill(log, [b"large"] * 1_500, bytes(5_000), per_batch=2)
+    fill(log, numbered(1_500))
+    stats = sample(bytes=1_500_000)
+    assert (stats.stopped_by, stats.keys[0].record.key) == (SampleLimit.BYTES, b"large")
+    assert stats.keys[0].share == pytest.approx(0.5, abs=0.02)
+    assert stats.value_sizes is not None
+    assert stats.value_sizes.p95 == 5_000
+
+
 def test_a_key_in_several_partitions_is_listed_once(cluster: LogCluster, sample: Sample) -> None:
     for log, count in zip(cluster.create(TOPIC, 2), (10, 30), strict=True):
         fill(log, [b"a"] * count)
@@ -186,6 +199,40 @@ def test_the_survivors_of_compaction_are_not_hot(cluster: LogCluster, sample: Sa
     assert "Compaction" in stats.explanation
 
 
+@pytest.mark.parametrize("policy", ["compact", None])
+def test_a_partition_that_was_just_compacted_does_not_rule_out_a_hot_key(
+    policy: str | None, cluster: LogCluster, sample: Sample
+) -> None:
+    cleaned, *others = cluster.create(TOPIC, 4)
+    cleaned.append_gap(20_000)
+    fill(cleaned, numbered(50))
+    for index, log in enumerate(others):
+        fill(log, numbered(50, b"p%d-" % index) * 10)
+    stats = sample(policy=policy)
+    assert (stats.cause, stats.advice) == (None, None)
+
+
+def test_records_before_a_hanging_transaction_do_not_stand_for_those_behind_it(
+    cluster: LogCluster, sample: Sample
+) -> None:
+    blocked, other = cluster.create(TOPIC, 2)
+    fill(blocked, [b"early"] * 30)
+    blocked.begin_transaction(b"late")
+    fill(blocked, numbered(2_869))
+    fill(other, numbered(100))
+    stats = sample()
+    assert (stats.keys[0].record.key, stats.keys[0].share) == (b"early", pytest.approx(0.01))
+    assert (stats.cause, list(stats.unread)) == (None, [0])
+    assert stats.coverage == pytest.approx(130 / 3_000)
+
+
+def test_a_short_open_transaction_is_not_a_fault(cluster: LogCluster, sample: Sample) -> None:
+    for log in produce(cluster, mixed(2_400, 0.6)):
+        log.begin_transaction(b"late")
+    stats = sample()
+    assert (stats.cause, stats.unread) == (SkewCause.HOT_KEY, {})
+
+
 def test_an_empty_topic_has_no_shares_and_no_skew(cluster: LogCluster, sample: Sample) -> None:
     cluster.create(TOPIC, 3)
     assert sample() == KeyStats(TOPIC, 3, explanation="The topic has no records.")
@@ -204,7 +251,7 @@ def test_partitions_that_are_skipped_do_not_inflate_the_shares(cluster: LogClust
         fill(log, [b"k%d" % index] * 20)
     stats = sample(records=100)
     assert (stats.partitions_read, stats.skipped_partitions, stats.unread) == (5, 45, {})
-    assert stats.keys[0].share == pytest.approx(1 / 50)
+    assert (stats.keys[0].share, stats.coverage) == pytest.approx((1 / 50, 0.1))
 
 
 @pytest.mark.thorough
@@ -250,7 +297,8 @@ def test_a_dead_leader_fails_only_its_own_partitions(fault: str, cluster: LogClu
     stats = sample()
     assert (list(stats.unread), stats.partitions_read) == ([0, 1], 2)
     assert "broker 1" in stats.unread[0]
-    assert (stats.skew is None, stats.cause is None) == (fault == "unreachable",) * 2
+    unknown = (stats.skew is None, stats.cause is None, stats.coverage is None)
+    assert unknown == (fault == "unreachable",) * 3
 
 
 def test_a_missing_permission_is_an_error_after_one_fetch(cluster: LogCluster, sample: Sample) -> None:

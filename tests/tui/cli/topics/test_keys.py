@@ -108,6 +108,20 @@ def test_masked_fields_stay_masked(output: str, log: FakePartition, run: Run) ->
         assert not any(row["key_base64"] or row["not_decoded"] for row in rows)
 
 
+def test_keys_that_look_the_same_when_masked_keep_their_own_shares(log: FakePartition, run: Run) -> None:
+    log.append([(b"secret-1", b"v")] * 3 + [(b"secret-2", b"v")])
+    document = json.loads(run("json", mask_rules=(MaskRule("orders", None, RecordPart.KEY),)))
+    assert [(key["key"], key["share"]) for key in document["keys"]] == [("***", 0.75), ("***", 0.25)]
+
+
+def test_the_output_says_how_much_of_the_topic_the_sample_represents(cluster: LogCluster, run: Run) -> None:
+    for log in cluster.create("orders", 100):
+        log.append([(b"everywhere", b"v")] * 20)
+    assert "represents only 50.0% of the records" in run("text")
+    assert "represents only 50.0% of the records" in run("csv")
+    assert json.loads(run("json"))["coverage"] == 0.5
+
+
 def test_a_key_with_an_unknown_schema_is_marked(log: FakePartition, run: Run) -> None:
     log.append([(b"\0\0\0\0\x08abc", b"v")])
     with StubRegistry() as registry:

@@ -124,7 +124,7 @@ class KeysTab(TopicTab):
             return (
                 f"Cannot sample: {safe(str(error)).rstrip('.')}. Press {self.state.key('refresh')} to retry."
             )
-        return "Sampling records…"
+        return self.context.view.replace_if_paused("Sampling records…")
 
     def heading(self) -> Sequence[Line]:
         """Return the summary of the sample, with its age or the progress of the next one."""
