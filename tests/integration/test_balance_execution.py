@@ -228,8 +228,8 @@ def test_a_throttle_that_is_too_low_is_reported_and_the_run_can_be_cancelled(tmp
         fill(real, ledger, "orders", [[1], [1]], 60 * MB)
         before, moves = assignment(real), ("--assignment", "orders:0=2", "--assignment", "orders:1=2")
         with (
-            ledger.producing([("orders", 0)], 500),
-            running(real, "reassign", *moves, "--throttle", "10k", "--max-moves", "1", "--execute") as run,
+            ledger.producing([("orders", 0)], 50, 20_000),
+            running(real, "reassign", *moves, "--throttle", "100k", "--max-moves", "1", "--execute") as run,
         ):
             run.wait_for("The throttle is too low for the moves to broker 2 ever to finish")
             assert run.end(signal.SIGINT) != 0

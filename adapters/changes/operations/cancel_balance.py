@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ktui.adapters.changes.change import Change, DocumentedChange
+from ktui.adapters.changes.change import Change, DocumentedChange, PermissionRequirement
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.reassignments.balance_operation import (
     BALANCE_PERMISSIONS,
+    UNTHROTTLED_PERMISSIONS,
     BalanceOperation,
     audit_parameters,
     require_journal,
@@ -47,6 +48,11 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
         if change.journal is None:
             return ()
         return sorted({topic for topic, _ in change.journal.in_flight} | change.journal.added_entries.keys())
+
+    def required_permissions(self, change: CancelBalance) -> tuple[PermissionRequirement, ...]:
+        if change.journal is not None and change.journal.settings.throttle is None:
+            return UNTHROTTLED_PERMISSIONS
+        return super().required_permissions(change)
 
     def not_done_text(self, change: CancelBalance) -> str:
         return "the balance was not cancelled"

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import asdict, field, replace
 
-from ktui.adapters.changes.change import Change, DocumentedChange
+from ktui.adapters.changes.change import Change, DocumentedChange, PermissionRequirement
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.reassignments.balance_operation import (
     BALANCE_PERMISSIONS,
     UNDO,
+    UNTHROTTLED_PERMISSIONS,
     BalanceOperation,
     audit_parameters,
     describe_work,
@@ -65,6 +66,11 @@ class ResumeBalanceOperation(BalanceOperation[ResumeBalance]):
     def topics(self, change: ResumeBalance) -> Collection[str]:
         throttled = () if change.journal is None else change.journal.added_entries
         return tuple(dict.fromkeys((*moved_topics(change.moves), *throttled)))
+
+    def required_permissions(self, change: ResumeBalance) -> tuple[PermissionRequirement, ...]:
+        if change.journal is not None and change.settings.throttle is None:
+            return UNTHROTTLED_PERMISSIONS
+        return super().required_permissions(change)
 
     def not_done_text(self, change: ResumeBalance) -> str:
         return "the balance was not resumed"

@@ -11,6 +11,7 @@ from ktui.adapters.changes.change import (
     YES,
     ChangeSubject,
     Confirmation,
+    PermissionRequirement,
     PermissionTemplate,
     SubjectKind,
 )
@@ -34,6 +35,8 @@ BALANCE_PERMISSIONS: Final = (
     PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
 )
 UNDO: Final = "Cancel the balance, or reassign with its rollback file."
+UNTHROTTLED_PERMISSIONS: Final = (PermissionRequirement.cluster(AclOperation.ALTER),)
+"""The permissions for resuming or cancelling a batched reassignment that has no throttle."""
 _MAX_AUDITED_TOPICS: Final = 20
 _LOW_THROTTLE: Final = 100_000
 """The rate in bytes per second below which the user may have forgotten a unit."""

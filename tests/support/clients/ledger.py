@@ -43,14 +43,16 @@ class Ledger:
         assert self._producer.flush(SERVER_PATIENCE_S) == 0
 
     @contextmanager
-    def producing(self, partitions: Sequence[tuple[str, int]], per_second: int) -> Iterator[None]:
-        """Write small records to the partitions in turn while the context is active."""
+    def producing(
+        self, partitions: Sequence[tuple[str, int]], per_second: int, size: int = 200
+    ) -> Iterator[None]:
+        """Write records of `size` bytes to the partitions in turn while the context is active."""
 
         def run(stop: threading.Event) -> None:
             for topic, partition in itertools.cycle(partitions):
                 if stop.wait(1 / per_second):
                     return
-                self._produce(topic, partition, 200)
+                self._produce(topic, partition, size)
 
         with _in_background(run):
             yield

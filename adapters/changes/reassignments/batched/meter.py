@@ -115,8 +115,9 @@ class ProgressMeter:
         if throttle is None or not self._samples:
             return None
         last = self._samples[-1]
-        first = next((one for one in reversed(self._samples) if one.at <= last.at - _MIN_STALL_S), None)
-        if first is None:
+        # The longest span is the best evidence, because a short one may fall between two bursts.
+        first = next((one for one in self._samples if not one.copies.keys().isdisjoint(last.copies)), last)
+        if last.at - first.at < _MIN_STALL_S:
             return None
         for broker, written, needed in self._stalled_brokers(
             first, last, first.copies.keys() & last.copies.keys()

@@ -64,3 +64,10 @@ def test_the_rate_expires_while_a_destination_cannot_be_read() -> None:
     meter = measured(30, copied=1)
     meter.measure(DiskReadings({1: LogDirs((), {"orders": {0: 100 * MIB}})}, {}), [MOVING], 50)
     assert meter.forecast() == "time left unknown"
+
+
+def test_a_gap_between_bursts_is_not_a_stall() -> None:
+    meter = measured(20, copied=3, written=0.5)
+    brokers = {1: LogDirs((), {"orders": {0: 128 * MIB}}), 4: LogDirs((), {"orders": {0: 60 * MIB}})}
+    meter.measure(DiskReadings(brokers, {}), [MOVING], 56)
+    assert meter.stall_warning() is None

@@ -7,12 +7,16 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.changes.change import CLUSTER_RESOURCE, SubjectKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.cancel_balance import CancelBalance
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress
 from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import ConfigError, RequestError
 from tests.adapters.changes.reassignments.batched.moving_cluster import SIZE, MovingCluster
@@ -96,3 +100,14 @@ def test_batches_lift_the_limit_on_partitions_but_need_ktui_to_wait() -> None:
         operation.check(Reassign(many))
     with pytest.raises(ConfigError, match="--no-wait"):
         operation.check(Reassign(MOVES, waits=False, moves_per_broker=5))
+
+
+@pytest.mark.parametrize("throttle", [None, 5_000])
+async def test_a_run_without_a_throttle_can_be_ended_without_alter_configs(
+    executor: ChangeExecutor, cluster: MovingCluster, throttle: int | None
+) -> None:
+    plan = await executor.plan(Reassign(MOVES, throttle, moves_per_broker=1))
+    assert isinstance(plan.change, Reassign)
+    cluster.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.ALTER})
+    for change in (ResumeBalance(journal=plan.change.journal), CancelBalance(plan.change.journal)):
+        assert bool((await executor.plan(change)).refusals) == (throttle is not None)
