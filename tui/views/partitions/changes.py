@@ -69,25 +69,6 @@ async def move(app: DialogHost, chosen: Selection) -> None:
     reassignment is running.
     """
 
-    async def finish(request: Reassign) -> Change:
-        """Resolve the form's request into concrete partition reassignments."""
-        moves = await asyncio.to_thread(request.wanted.explicit_moves, notes.append)
-        placement = None
-        if moves is None:
-            placement = await run_on_feed(app.state.feed, partial(_plan, request.wanted, app.state.newest))
-            moves = {move.partition: move.after for move in placement.moves}
-        if notes:
-            app.say(safe(notes.pop()))
-        return Reassign(
-            moves,
-            request.throttle,
-            drained=request.wanted.drained_broker,
-            placement=placement,
-            moves_per_broker=request.moves_per_broker,
-            limit=request.wanted.limit,
-        )
-
-    notes: list[str] = []
     offered = {"topics": ", ".join(map(safe, chosen.topics))}
     topics = [*filter(None, map(app.state.newest.topics.get, chosen.topics or chosen.partitions))]
     if {topic.replication_factor for topic in topics} == {1}:
@@ -111,8 +92,29 @@ async def move(app: DialogHost, chosen: Selection) -> None:
             offered["topics"] = safe(found[0])
             title += f": the largest movable topic uses {size(found[1])} on this broker"
     dialog = partial(_dialog, show_progress=lambda: app.post_message(Navigate(Location(ScreenName.MOVES))))
+    finish = partial(_resolve, app)
     await show_change_form(
         app, ReassignOperation(), fixed_values, title, offered=offered, finish=finish, make_dialog=dialog
+    )
+
+
+async def _resolve(app: DialogHost, request: Reassign) -> Change:
+    """Resolve the form's request into concrete partition reassignments."""
+    notes: list[str] = []
+    moves = await asyncio.to_thread(request.wanted.explicit_moves, notes.append)
+    placement = None
+    if moves is None:
+        placement = await run_on_feed(app.state.feed, partial(_plan, request.wanted, app.state.newest))
+        moves = {move.partition: move.after for move in placement.moves}
+    if notes:
+        app.say(safe(notes.pop()))
+    return Reassign(
+        moves,
+        request.throttle,
+        drained=request.wanted.drained_broker,
+        placement=placement,
+        moves_per_broker=request.moves_per_broker,
+        limit=request.wanted.limit,
     )
 
 
