@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
@@ -35,13 +36,14 @@ from ktui.adapters.client.retries import (
 )
 from ktui.adapters.client.types import (
     CoordinatorType,
-    OffsetAndTimestamp,
     OffsetRange,
+    OffsetSearch,
     OffsetSpec,
     TopicDescription,
     TopicPartition,
 )
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.partitions import partitions as partitions_in
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
@@ -169,17 +171,41 @@ class KafkaClient:
         return await self._on_leaders(lane, partitions, send, leaders, self._retry)
 
     async def search_offsets(
-        self,
-        partitions: Iterable[TopicPartition],
-        at: int | Mapping[str, int],
-        leaders: LeaderMap | None = None,
-    ) -> dict[TopicPartition, OffsetAndTimestamp | AdapterError]:
-        """Return what `list_offsets` does, with each record's timestamp. Use it for all partitions of a cluster.
+        self, partitions: Mapping[str, Iterable[int]], at: int | Mapping[str, int], leaders: LeaderMap
+    ) -> OffsetSearch:
+        """Return what `list_offsets` does, with each record's timestamp, at a lower cost per partition.
 
-        `at` is an `OffsetSpec`, a timestamp in ms, or a timestamp for each topic.
+        `at` is an `OffsetSpec`, a timestamp in ms, or a timestamp for each topic. Only the partitions that fail go
+        through the retries of `on_leaders`.
         """
         lane = Lane.READ if isinstance(at, OffsetSpec) else Lane.BULK
-        return await self._on_leaders(lane, partitions, partial(search_offsets, at=at), leaders, self._retry)
+        search = OffsetSearch(defaultdict(dict), {})
+
+        async def send(leader: int, led: Mapping[str, Sequence[int]]) -> None:
+            try:
+                if leader == NO_LEADER:
+                    search.errors.update({key: leaders.error(key) for key in _keys(led)})
+                else:
+                    await search_offsets(await self._resolved_link(leader, lane), led, at, search)
+            except AdapterError as error:
+                search.errors.update(dict.fromkeys(_keys(led), error))
+
+        async def resend(
+            link: Link, led: Mapping[str, Sequence[int]]
+        ) -> dict[TopicPartition, AdapterError | None]:
+            attempt = OffsetSearch(search.found, {})
+            await search_offsets(link, led, at, attempt)
+            return {key: attempt.errors.get(key) for key in _keys(led)}
+
+        await asyncio.gather(*(send(*share) for share in leaders.split(partitions).items()))
+        # A second timeout would only double the wait.
+        failed = [key for key, error in search.errors.items() if not isinstance(error, NoResponseError)]
+        for key, outcome in (await self._on_leaders(lane, failed, resend, leaders, self._retry)).items():
+            if outcome is None:
+                del search.errors[key]
+            else:
+                search.errors[key] = outcome
+        return search
 
     async def offset_ranges(
         self,
@@ -382,6 +408,10 @@ class KafkaClient:
         return self._pool.bootstrap_link(
             lane, timeout_s=timeout_s or self._timeout_s, is_urgent=self._is_urgent
         )
+
+
+def _keys(partitions: Mapping[str, Sequence[int]]) -> list[TopicPartition]:
+    return [(topic, index) for topic, indexes in partitions.items() for index in indexes]
 
 
 def all_values(results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:

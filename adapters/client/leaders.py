@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Generic, TypeVar
@@ -53,6 +54,16 @@ class LeaderMap:
         """Return the leader's broker ID, or NO_LEADER."""
         leaders, index = self._leaders.get(partition[0], ()), partition[1]
         return max(leaders[index], NO_LEADER) if 0 <= index < len(leaders) else NO_LEADER
+
+    def split(self, partitions: Mapping[str, Iterable[int]]) -> dict[int, dict[str, list[int]]]:
+        """Group partition indexes by their leader's broker ID or NO_LEADER, and then by topic."""
+        shares: defaultdict[int, dict[str, list[int]]] = defaultdict(dict)
+        for topic, indexes in partitions.items():
+            leaders = self._leaders.get(topic, ())
+            for index in indexes:
+                leader = leaders[index] if 0 <= index < len(leaders) else NO_LEADER
+                shares[leader if leader >= 0 else NO_LEADER].setdefault(topic, []).append(index)
+        return shares
 
     def online(self, topic: str) -> list[TopicPartition]:
         """Return the partitions of a topic that have a leader."""

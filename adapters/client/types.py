@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from enum import IntEnum
 from typing import NamedTuple, TypeAlias
 
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.errors import AdapterError
 from ktui.frozen import frozen
 
 TopicPartition: TypeAlias = tuple[str, int]
@@ -21,11 +23,18 @@ class OffsetSpec(IntEnum):
 
 
 class OffsetAndTimestamp(NamedTuple):
-    """The record that a ListOffsets request found. Both values are -1 if it found none."""
+    """The record that a ListOffsets request found."""
 
     offset: int
     timestamp_ms: int
     """The record's timestamp, or -1 for the earliest and the latest offset."""
+
+
+class OffsetSearch(NamedTuple):
+    """The results of one ListOffsets query. A partition that is in neither mapping has no such record."""
+
+    found: defaultdict[str, dict[int, OffsetAndTimestamp]]
+    errors: dict[TopicPartition, AdapterError]
 
 
 class CoordinatorType(IntEnum):

@@ -12,7 +12,7 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.review.log_config import LogConfig
-from ktui.adapters.review.model import HOUR_MS, Footprint
+from ktui.adapters.review.model import HOUR_MS, FindingKind, Footprint
 from ktui.adapters.transactions.model import PartitionTransaction
 from ktui.frozen import frozen
 
@@ -74,6 +74,8 @@ class TopicFacts:
     """The first records of the last so many milliseconds."""
     future: Records = field(default_factory=dict)
     oldest: Records = field(default_factory=dict)
+    overdue: dict[int, FindingKind] = field(default_factory=dict)
+    """The partitions whose oldest record is too old, each with the cause that its age suggests."""
     unexpired: Records = field(default_factory=dict)
     """The first records that are younger than `retention.ms`."""
     max_timestamps: dict[int, int] = field(default_factory=dict)
@@ -108,12 +110,17 @@ class TopicFacts:
 
     def footprint(self, sizes: DiskSizes, indexes: Iterable[int] | None = None) -> Footprint:
         """Return the size of all replicas of these partitions, or of the whole topic."""
-        name, replicas = self.name, column(self.topic.table, Column.REPLICAS)
+        name, replicas, by_broker = self.name, column(self.topic.table, Column.REPLICAS), sizes.replicas
         by_partition, is_complete = {}, True
         for index in range(len(replicas)) if indexes is None else indexes:
-            found = [sizes.of_replica(broker, name, index) for broker in lookup_replicas(replicas[index])]
-            by_partition[index] = sum(filter(None, found))
-            is_complete = is_complete and bool(found) and None not in found
+            brokers, total = lookup_replicas(replicas[index]), 0
+            is_complete = is_complete and bool(brokers)
+            for broker in brokers:
+                try:
+                    total += by_broker[broker][name][index]
+                except KeyError:
+                    is_complete = False
+            by_partition[index] = total
         return Footprint(by_partition, is_complete)
 
     def partial_footprint(self, sizes: DiskSizes, shares: Mapping[int, float]) -> Footprint:

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Final
 
 from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import AdapterError, RequestError
-from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
+from ktui.adapters.common.steps import Steps, run_steps, step_chunks
 from ktui.adapters.review import compaction, retention, skew, unused
 from ktui.adapters.review.facts import FUTURE_MS, ClusterFacts, Records, TopicFacts
 from ktui.adapters.review.model import DAY_MS, HOUR_MS
 
+MAX_FUTURE_SEARCHES: Final = 10_000
+"""The number of active partitions up to which each is searched for a future record of the last hour."""
 Select = Callable[[TopicFacts], Iterable[int]]
 """A function that returns the partitions of a topic to which a search applies."""
 
@@ -31,12 +34,24 @@ class OffsetReader:
         self.deleted: set[str] = set()
         """The topics that were deleted during the review."""
 
-    async def read_ranges(self) -> None:
-        """Read the end offsets of all partitions, and the start offsets of those that were ever written."""
+    async def read_ends(self) -> None:
+        """Read the end offsets of all partitions."""
         for facts, found in await self.search(OffsetSpec.LATEST, _all_partitions):
             facts.ends = {index: end.offset for index, end in found.items() if end.offset > 0}
-        for facts, found in await self.search(OffsetSpec.EARLIEST, lambda facts: facts.ends):
-            facts.starts = {i: start.offset for i, start in found.items() if start.offset < facts.ends[i]}
+
+    async def read_starts(self, cluster: ClusterFacts) -> None:
+        """Find where each written partition starts. Where the oldest record is needed, it also shows that."""
+        for facts, found in await self.search(0, lambda facts: retention.partitions_to_date(facts, cluster)):
+            facts.oldest = {
+                index: record for index, record in found.items() if record.offset < facts.ends[index]
+            }
+            facts.starts = {index: record.offset for index, record in facts.oldest.items()}
+            facts.overdue = retention.overdue_partitions(facts, cluster)
+        undated = await self.search(
+            OffsetSpec.EARLIEST, lambda facts: facts.ends.keys() - facts.starts.keys()
+        )
+        for facts, found in undated:
+            facts.starts |= {i: start.offset for i, start in found.items() if start.offset < facts.ends[i]}
 
     async def read_activity(self, cluster: ClusterFacts) -> None:
         """Find the first records of the last hour, and of other windows where the last hour leaves a question."""
@@ -53,41 +68,31 @@ class OffsetReader:
         await self._read_window(cluster, skew.SHORT_WINDOW_MS, lambda facts: facts.name in skewed)
 
     async def read_ages(self, cluster: ClusterFacts) -> None:
-        """Find the future records, the oldest records, and the extent of any that have expired."""
-
-        def may_have_future(facts: TopicFacts) -> Iterable[int]:
-            has_time_limit = facts.config is not None and facts.config.retention_ms is not None
-            return facts.windows.get(HOUR_MS, ()) if has_time_limit else ()
+        """Find the future records, the extent of expired ones, and the timestamps that findings rely on."""
 
         def needs_oldest(facts: TopicFacts) -> Iterable[int]:
-            is_waiting = compaction.may_await_compaction(facts, cluster)
-            return facts.starts if is_waiting else retention.partitions_to_date(facts, cluster)
+            is_needed = compaction.may_await_compaction(facts, cluster) or unused.may_lack_timestamps(
+                facts, cluster
+            )
+            return facts.starts if is_needed else ()
 
-        def may_be_undated(facts: TopicFacts) -> Iterable[int]:
-            return facts.starts if unused.may_lack_timestamps(facts, cluster) else ()
-
-        for facts, found in await self.search(cluster.now_ms + FUTURE_MS, may_have_future):
-            facts.future = found
-        for facts, found in await self.search(0, needs_oldest):
-            facts.oldest = found
+        await self._read_future(cluster)
         cutoffs = {
             facts.name: max(0, cluster.now_ms - facts.config.retention_ms)
             for facts in self._readable()
             if facts.config is not None and facts.config.retention_ms is not None
         }
-        for facts, found in await self.search(
-            cutoffs, lambda facts: retention.overdue_partitions(facts, cluster)
-        ):
+        for facts, found in await self.search(cutoffs, lambda facts: facts.overdue):
             facts.unexpired = found
         await self._read_max_timestamps(cluster)
-        for facts, found in await self.search(0, may_be_undated):
+        for facts, found in await self.search(0, needs_oldest):
             facts.oldest = found
 
     async def confirm_quiet(self, cluster: ClusterFacts) -> None:
         """Read the end offsets of the topics that look unwritten again. A backfill has old timestamps."""
 
         def looks_quiet(facts: TopicFacts) -> Iterable[int]:
-            has_expired = not retention.overdue_partitions(facts, cluster).keys() <= facts.unexpired.keys()
+            has_expired = not facts.overdue.keys() <= facts.unexpired.keys()
             return _all_partitions(facts) if has_expired or unused.is_idle(facts, cluster) else ()
 
         for facts, found in await self.search(OffsetSpec.LATEST, looks_quiet):
@@ -96,22 +101,12 @@ class OffsetReader:
     async def search(self, at: int | Mapping[str, int], select: Select) -> list[tuple[TopicFacts, Records]]:
         """Search the selected partitions, and return the records found in each topic that had no error."""
         partitions = await run_steps(self._select(select))
-        results = await self._client.search_offsets(partitions, at, self.leaders)
-        found: dict[str, Records] = {name: {} for name, _ in partitions}
-
-        def sort_results() -> Steps[None]:
-            for chunk in step_chunks(results.items()):
-                for (name, index), result in chunk:
-                    if isinstance(result, AdapterError):
-                        self._fail(name, result)
-                    elif result.offset >= 0:
-                        found[name][index] = result
-                yield
-
-        await run_steps(sort_results())
-        return [
-            (self._topics[name], records) for name, records in found.items() if not self._topics[name].error
-        ]
+        if not partitions:
+            return []
+        found, errors = await self._client.search_offsets(partitions, at, self.leaders)
+        for (name, _), error in errors.items():
+            self._fail(name, error)
+        return [(facts, found[name]) for name in partitions if (facts := self._topics[name]).error is None]
 
     async def _read_window(
         self, cluster: ClusterFacts, window_ms: int, is_needed: Callable[[TopicFacts], bool]
@@ -126,15 +121,42 @@ class OffsetReader:
         for facts, found in await self.search(max(0, cluster.now_ms - window_ms), select):
             facts.windows[window_ms] = found
 
+    async def _read_future(self, cluster: ClusterFacts) -> None:
+        """Find the first future record of each partition that has a retention time.
+
+        Once such a record is an hour old, the search for the last hour finds it. A newer one needs a search of its
+        own, which a large review saves unless the retention is so short that the record may already delay it.
+        """
+        retention_ms = {
+            facts.name: facts.config.retention_ms
+            for facts in self._readable()
+            if facts.windows.get(HOUR_MS)
+            and facts.config is not None
+            and facts.config.retention_ms is not None
+        }
+        recent = {name: self._topics[name].windows[HOUR_MS] for name in retention_ms}
+        is_large = sum(map(len, recent.values())) > MAX_FUTURE_SEARCHES
+
+        def select(facts: TopicFacts) -> Iterable[int]:
+            records = recent.get(facts.name, {})
+            if records and is_large and retention_ms[facts.name] > HOUR_MS:
+                return [index for index, record in records.items() if cluster.is_future(record.timestamp_ms)]
+            return records
+
+        for facts, found in await self.search(cluster.now_ms + FUTURE_MS, select):
+            facts.future = found
+
     async def _read_max_timestamps(self, cluster: ClusterFacts) -> None:
         """Read the largest timestamps where they add to a finding. Brokers before Kafka 3.0 do not report them."""
 
         def select(facts: TopicFacts) -> Iterable[int]:
             if unused.is_idle(facts, cluster):
                 return facts.starts
-            return facts.future.keys() | retention.overdue_partitions(facts, cluster).keys()
+            return facts.future.keys() | facts.overdue.keys()
 
-        results = await self._client.max_timestamps(await run_steps(self._select(select)), self.leaders)
+        selected = await run_steps(self._select(select))
+        partitions = [(name, index) for name, indexes in selected.items() for index in indexes]
+        results = await self._client.max_timestamps(partitions, self.leaders)
         for (name, index), timestamp_ms in results.items():
             if isinstance(timestamp_ms, int):
                 self._topics[name].max_timestamps[index] = timestamp_ms
@@ -142,17 +164,14 @@ class OffsetReader:
     def _readable(self) -> Iterable[TopicFacts]:
         return (facts for facts in self._topics.values() if facts.error is None)
 
-    def _select(self, select: Select) -> Steps[list[tuple[str, int]]]:
-        """Incrementally list the selected partitions of the topics that have no error."""
-        partitions: list[tuple[str, int]] = []
-        pace = StepTimer()
-        for facts in self._readable():
-            if indexes := select(facts):
-                name = facts.name
-                partitions += [(name, index) for index in indexes]
-            if pace.is_over():
-                yield
-                pace.restart()
+    def _select(self, select: Select) -> Steps[dict[str, Iterable[int]]]:
+        """Incrementally collect the selected partitions of the topics that have no error."""
+        partitions: dict[str, Iterable[int]] = {}
+        for chunk in step_chunks(self._topics.items()):
+            partitions |= {
+                name: indexes for name, facts in chunk if not facts.error and (indexes := select(facts))
+            }
+            yield
         return partitions
 
     def _fail(self, name: str, error: AdapterError) -> None:

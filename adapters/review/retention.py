@@ -11,6 +11,7 @@ from typing import Final
 
 from ktui.adapters.client.types import OffsetAndTimestamp
 from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.review.facts import ClusterFacts, TopicFacts
 from ktui.adapters.review.log_config import LogConfig
 from ktui.adapters.review.model import (
@@ -59,8 +60,11 @@ def partitions_to_date(facts: TopicFacts, cluster: ClusterFacts) -> list[int]:
     if config is None or config.retention_ms is None or config.is_tiered or config.is_compacted:
         return []
     if config.segment_ms > config.retention_ms and not facts.is_managed:
-        return list(facts.starts)
-    return [i for i in facts.starts if (facts.leader_bytes(cluster.sizes, i) or 0) >= _MIN_STOPPED_BYTES]
+        return list(facts.ends)
+    name, leaders, size_of = facts.name, column(facts.topic.table, Column.LEADER), cluster.sizes.of_replica
+    return [
+        index for index in facts.ends if (size_of(leaders[index], name, index) or 0) >= _MIN_STOPPED_BYTES
+    ]
 
 
 def overdue_partitions(facts: TopicFacts, cluster: ClusterFacts) -> dict[int, FindingKind]:
@@ -111,7 +115,7 @@ def _find_expired(
 ) -> Iterator[Finding]:
     """Yield a finding for each cause of records that have outlived `retention.ms`."""
     shares: dict[FindingKind, dict[int, float]] = {}
-    for index, kind in overdue_partitions(facts, cluster).items():
+    for index, kind in facts.overdue.items():
         unexpired = facts.unexpired.get(index)
         share = 1.0 if unexpired is None else 1.0 - facts.share_from(index, unexpired.offset)
         expired_bytes = share * (facts.leader_bytes(cluster.sizes, index) or 0)

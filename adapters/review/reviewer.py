@@ -52,7 +52,7 @@ class TopicReviewer:
         """Prepare to review the topics that match any of the patterns, or all topics if there is no pattern."""
         self._config = config
         self._pool = pool
-        self._client = KafkaClient(pool, timeout_s=config.timeout_s)
+        self._client = KafkaClient(pool, timeout_s=config.timeout_s, is_urgent=True)
         self._snapshot = snapshot
         self._patterns = patterns
         self._idle_ms = idle_ms
@@ -68,6 +68,7 @@ class TopicReviewer:
         cluster = await self._read_cluster(offsets)
         end_offsets = dict(self._compare_end_offsets(cluster, {} if earlier is None else earlier.end_offsets))
         self._show_step(2, "finding recent records")
+        await offsets.read_starts(cluster)
         transactions = BlockingTransactions(self._client, offsets, self._topics)
         await transactions.scan(self._pool, self._config.timeout_s)
         await offsets.read_activity(cluster)
@@ -109,7 +110,7 @@ class TopicReviewer:
         (sizes, size_faults), metrics_faults, *_ = await asyncio.gather(
             read_sizes(self._client, self._brokers),
             read_traffic(self._config, self._brokers, self._topics),
-            offsets.read_ranges(),
+            offsets.read_ends(),
             groups.run(),
             read_configs(self._client, list(self._topics.values()), show_progress),
         )

@@ -142,17 +142,19 @@ class TenThousandTopics(BigCluster):
 
     def _offsets(self, wire: WireReader) -> bytes:
         wire.take(5)  # The replica ID and the isolation level.
-        topics = []
-        for _ in range(wire.array_length(item_bytes=3)):
-            name = wire.string()
-            queries = wire.take(wire.array_length(item_bytes=_OFFSET_QUERY.size) * _OFFSET_QUERY.size)
-            wire.tags()
-            rows = [
-                _OFFSET_RESULT.pack(index, 0, *self._find_offset(name, index, at), 0, 0)
-                for index, _, at, _ in _OFFSET_QUERY.iter_unpack(queries)
-            ]
-            topics.append(_string(name) + _array(rows) + b"\0")
-        return _array(topics)
+        count, data, parts = wire.array_length(item_bytes=3), wire.data, []
+        at = wire.position
+        # One thread works for 30 brokers, so this loop must be cheap. Lengths fit in one byte here.
+        for _ in range(count):
+            name_end = at + data[at]
+            name = data[at + 1 : name_end].decode()
+            end = name_end + 1 + (data[name_end] - 1) * _OFFSET_QUERY.size
+            parts.append(data[at : name_end + 1])
+            for index, _, timestamp, _ in _OFFSET_QUERY.iter_unpack(data[name_end + 1 : end]):
+                parts.append(_OFFSET_RESULT.pack(index, 0, *self._find_offset(name, index, timestamp), 0, 0))
+            parts.append(b"\0")
+            at = end + 1
+        return uvarint_bytes(count + 1) + b"".join(parts)
 
     def _find_offset(self, name: str, index: int, at: int) -> tuple[int, int]:
         """Return the timestamp and the offset that a query finds. Each partition holds the records of one day."""

@@ -28,6 +28,9 @@ _PERMISSION: Final = "Describe on Cluster"
 _REPLICA: Final = struct.Struct(">iqq?")
 """A replica entry: partition index, size, lag, and whether the replica is being moved to this directory."""
 _REPLICA_FLEXIBLE: Final = struct.Struct(">iqq?B")
+_SINGLE_REPLICA: Final = struct.Struct(">Biq8x3s")
+"""The rest of a topic entry with one replica. It ends with the future flag and two counts of tagged fields."""
+_TOPICS_PER_STEP: Final = 256
 _FIRST_FLEXIBLE: Final = 2
 _FIRST_WITH_ERROR: Final = 3
 _FIRST_WITH_VOLUME: Final = 4
@@ -91,7 +94,15 @@ def _read_directory(
     """Incrementally read one log directory, and add its replicas to `sizes` or `future`."""
     code = wire.int16()
     path = wire.string()
-    for _ in range(wire.array_length(item_bytes=3)):
+    remaining = wire.array_length(item_bytes=3)
+    while remaining:
+        if pace.is_over():
+            yield
+            pace.restart()
+        if count := _read_single_replicas(wire, min(remaining, _TOPICS_PER_STEP), sizes):
+            remaining -= count
+            continue
+        remaining -= 1
         topic = wire.string()
         rows = _read_replicas(wire)
         replicas = {row[0]: row[1] for row in rows if not row[3]}
@@ -100,9 +111,6 @@ def _read_directory(
         if len(replicas) < len(rows):
             future.setdefault(topic, {}).update((row[0], row[1]) for row in rows if row[3])
         wire.tags()
-        if pace.is_over():
-            yield
-            pace.restart()
     total = usable = -1
     if version >= _FIRST_WITH_VOLUME:
         total, usable = wire.int64(), wire.int64()
@@ -117,6 +125,27 @@ def _read_directory(
         usable if usable >= 0 else None,
         is_cordoned,
     )
+
+
+def _read_single_replicas(wire: WireReader, limit: int, sizes: ReplicaSizes) -> int:
+    """Read up to `limit` topics of the most common shape, and return their number.
+
+    With many brokers, most topics have one replica on a broker. The shape also has a short name and no tagged
+    fields, and is not a future replica.
+    """
+    data, at = wire.data, wire.position
+    count = 0
+    while count < limit and wire.is_flexible and 0 < data[at] < 0x80:
+        name_end = at + data[at]
+        if name_end + _SINGLE_REPLICA.size > len(data):
+            break
+        array_length, index, size, flags = _SINGLE_REPLICA.unpack_from(data, name_end)
+        if array_length != 2 or flags != b"\0\0\0":  # A compact array stores its length plus one.
+            break
+        sizes.setdefault(data[at + 1 : name_end].decode(), {})[index] = size
+        at, count = name_end + _SINGLE_REPLICA.size, count + 1
+    wire.position = at
+    return count
 
 
 def _read_replicas(wire: WireReader) -> list[tuple[int, ...]]:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, cast
 
-from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec, TopicPartition
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, TopicPartition
 from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import run_steps_sync
@@ -76,12 +77,17 @@ class Simulated:
     searches: list[int] = field(default_factory=list)
 
     async def search_offsets(
-        self, partitions: Iterable[TopicPartition], at: int | Mapping[str, int], leaders: object
-    ) -> Mapping[TopicPartition, object]:
-        if not partitions:
-            return {}
+        self, partitions: Mapping[str, Iterable[int]], at: int | Mapping[str, int], leaders: object
+    ) -> OffsetSearch:
         self.searches.append(at if isinstance(at, int) else at[self.name])
-        return {(name, index): self.logs[index].search(self.searches[-1]) for name, index in partitions}
+        search = OffsetSearch(defaultdict(dict), {})
+        for index in partitions[self.name]:
+            result = self.logs[index].search(self.searches[-1])
+            if isinstance(result, AdapterError):
+                search.errors[self.name, index] = result
+            elif result.offset >= 0:
+                search.found[self.name][index] = result
+        return search
 
     async def max_timestamps(self, partitions: Iterable[TopicPartition], leaders: object) -> object:
         return {(name, index): self.logs[index].max_timestamp() for name, index in partitions}
@@ -96,7 +102,8 @@ class Simulated:
         )
         cluster = ClusterFacts(NOW_MS, DEFAULT_IDLE_MS, self._sizes(), self.groups_gap)
         reader = OffsetReader(cast("Any", self), [facts])
-        await reader.read_ranges()
+        await reader.read_ends()
+        await reader.read_starts(cluster)
         await reader.read_activity(cluster)
         await reader.read_ages(cluster)
         await reader.confirm_quiet(cluster)

@@ -166,6 +166,17 @@ async def test_a_busy_topic_gets_no_search_for_old_records() -> None:
     assert topic.searches == [OffsetSpec.LATEST, OffsetSpec.EARLIEST, NOW_MS - HOUR_MS, NOW_MS + HOUR_MS]
 
 
+@pytest.mark.parametrize(
+    ("ages_ms", "configs", "offsets"),
+    [([DAY_MS, AHEAD, 0], {}, [1]), ([MINUTE_MS, AHEAD], ONE_HOUR, [1]), ([MINUTE_MS, AHEAD], {}, [])],
+)
+async def test_a_large_review_finds_every_future_record_that_can_delay_retention(
+    monkeypatch: pytest.MonkeyPatch, ages_ms: list[int], configs: dict[str, int], offsets: list[int]
+) -> None:
+    monkeypatch.setattr("ktui.adapters.review.offsets.MAX_FUTURE_SEARCHES", 0)
+    assert [finding.offset for finding in await Simulated([Log(ages_ms)], configs).findings()] == offsets
+
+
 async def test_the_oldest_record_of_a_tiered_topic_is_not_read() -> None:
     topic = replace(HEALTHY["tiered"], searches=[])
     await topic.findings()

@@ -9,6 +9,9 @@ from ktui.adapters.client.requests.offsets.wire import OffsetsEntry
 
 def chunk_partitions(parts: Mapping[str, Sequence[int]], most: int) -> Iterator[list[OffsetsEntry]]:
     """Yield the partitions in order, grouped by topic, in chunks of at most `most` partitions."""
+    if 0 < sum(map(len, parts.values())) <= most and all(parts.values()):
+        yield list(parts.items())
+        return
     chunk: list[OffsetsEntry] = []
     remaining = most
     for name, indexes in parts.items():

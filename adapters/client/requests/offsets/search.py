@@ -10,8 +10,8 @@ from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests.offsets import wire
 from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
 from ktui.adapters.client.requests.offsets.table import decode_with_timestamps
-from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec, TopicPartition
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.common.steps import run_steps
 
 _SEARCHES_PER_REQUEST: Final = 1_000
@@ -19,22 +19,24 @@ _SEARCHES_PER_REQUEST: Final = 1_000
 
 
 async def search_offsets(
-    link: Link, partitions: Mapping[str, Sequence[int]], at: int | Mapping[str, int]
-) -> dict[TopicPartition, OffsetAndTimestamp | RequestError]:
-    """Return the first record at or after `at` in each of one leader's partitions, or the partition's error."""
+    link: Link, partitions: Mapping[str, Sequence[int]], at: int | Mapping[str, int], search: OffsetSearch
+) -> None:
+    """Add the first record at or after `at`, or the error, of each of one leader's partitions to `search`."""
     version = wire.version_for((await link.versions()).get(wire.API_KEY))
     is_flexible = wire.offsets_format(version).is_flexible
     limit = wire.MAX_PARTITIONS_PER_REQUEST if isinstance(at, OffsetSpec) else _SEARCHES_PER_REQUEST
-    results: dict[TopicPartition, OffsetAndTimestamp | RequestError] = {}
     for chunk in chunk_partitions(partitions, limit):
-        data = await link.request(
-            wire.API_KEY, version, wire.encode(version, chunk, at), is_flexible=is_flexible
-        )
+        body = wire.encode(version, chunk, at)
+        data = await link.request(wire.API_KEY, version, body, is_flexible=is_flexible)
         (rows, offsets, _), timestamps = await run_steps(decode_with_timestamps(version, data))
-        names = [name for name, first, end in rows.topics for _ in range(first, end)]
-        keys = list(zip(names, rows.indexes, strict=True))
-        results.update(zip(keys, map(OffsetAndTimestamp, offsets, timestamps), strict=True))
-        for key, code in zip(keys, rows.errors, strict=True):
-            if code:
-                results[key] = error_for_code(code, needs=f"Describe on topic {key[0]}")
-    return results
+        indexes, errors = rows.indexes, rows.errors
+        if len(indexes) != sum(len(requested) for _, requested in chunk):
+            raise ProtocolError("ListOffsets: the response omits some partitions")
+        for name, first, end in rows.topics:
+            for row in range(first, end):
+                if errors[row]:
+                    search.errors[name, indexes[row]] = error_for_code(
+                        errors[row], needs=f"Describe on topic {name}"
+                    )
+                elif offsets[row] >= 0:
+                    search.found[name][indexes[row]] = OffsetAndTimestamp(offsets[row], timestamps[row])

@@ -13,6 +13,8 @@ from ktui.adapters.client.requests.offsets.wire import offsets_format
 from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.frozen import frozen
 
+_FEW_ROWS: Final = 16
+"""Reading the clock costs as much as reading a small topic, so it is done only once for this many of them."""
 _INT16: Final = struct.Struct(">h")
 _INT32: Final = struct.Struct(">i")
 
@@ -103,21 +105,21 @@ class _TableBuilder:
         self._throttle_ms = wire.int32() if form.has_throttle else 0
         topics, at, row = wire.array_length(item_bytes=3), wire.position, 0
         head = _read_flexible_head if form.is_flexible else _read_legacy_head
-        for _ in range(topics):
+        version, width, is_flexible = form.version, form.width, form.is_flexible
+        for number in range(topics):
             name, count, at = head(data, at)
             self._starts.append(at)
             self._topics.append((name, row, row + count))
             row += count
-            if count * form.width > len(data) - at:
+            if count * width > len(data) - at:
                 raise ValueError("an array is truncated")
-            rows = _rows_struct(form.version, count)
-            self._values += rows.unpack_from(data, at)
-            at += rows.size
-            if form.is_flexible:
+            self._values += _rows_struct(version, count).unpack_from(data, at)
+            at += count * width
+            if is_flexible:
                 if data[at]:
                     raise ValueError("a topic has tagged fields")
                 at += 1
-            if pace.is_over():
+            if (count > _FEW_ROWS or not number % _FEW_ROWS) and pace.is_over():
                 yield
                 pace.restart()
         return at
