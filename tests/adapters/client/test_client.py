@@ -102,6 +102,19 @@ async def test_a_moved_leader_is_followed_and_remembered(cluster: FakeCluster, c
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) == 1
 
 
+async def test_a_search_follows_a_moved_leader_and_waits_once_for_a_silent_one(cluster: FakeCluster) -> None:
+    client = KafkaClient(cluster, timeout_s=0.05)
+    leaders = await leaders_of(client)
+    cluster.silent, cluster.leaders["orders"][2] = {2}, 1
+    found, errors = await client.search_offsets({"orders": [0, 1, 2, 9]}, OffsetSpec.LATEST, leaders)
+    assert {index: end.offset for index, end in found["orders"].items()} == {0: 100, 2: 102}
+    assert {key: type(error) for key, error in errors.items()} == {
+        ("orders", 1): ConnectionLostError,
+        ("orders", 9): RequestError,
+    }
+    assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) <= 1
+
+
 async def test_without_retries_a_moved_leader_is_an_error(cluster: FakeCluster, client: KafkaClient) -> None:
     leaders = await leaders_of(client)
     cluster.leaders["orders"][1] = 3
