@@ -35,10 +35,12 @@ def find_retention_problems(facts: TopicFacts, cluster: ClusterFacts) -> Iterato
     """Yield the reasons why the topic holds more than its retention configs suggest."""
     if (config := facts.config) is None or not facts.starts:
         return
-    future = _future_records(facts, cluster) if config.retention_ms is not None else {}
+    may_have_future = config.retention_ms is not None and (facts.future or facts.max_timestamps)
+    future = _future_records(facts, cluster) if may_have_future else {}
     if future:
         yield _future_finding(facts, cluster, future)
-    yield from _find_expired(facts, cluster, config, future)
+    if facts.overdue:
+        yield from _find_expired(facts, cluster, config, future)
     # The brokers report only the local part of a tiered topic, while its limits apply to the whole log.
     if not (facts.is_managed or config.is_tiered):
         yield from _find_size_limit(facts, cluster.sizes, config)

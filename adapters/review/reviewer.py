@@ -105,7 +105,7 @@ class TopicReviewer:
         groups = GroupSurvey(self._pool, self._snapshot, self._topics, timeout_s=self._config.timeout_s)
 
         def show_progress(done: int) -> None:
-            self._show_step(1, f"reading offsets, sizes, groups and configs: {done:,} of {count:,} topics")
+            self._show_step(1, f"reading offsets and configs ({done:,} of {count:,})")
 
         (sizes, size_faults), metrics_faults, *_ = await asyncio.gather(
             read_sizes(self._client, self._brokers),

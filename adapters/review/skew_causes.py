@@ -11,7 +11,6 @@ from ktui.adapters.client.client import LinkPool
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.key_stats.model import SampleLimits
-from ktui.adapters.records.key_stats.sampler import sample_keys
 from ktui.adapters.review.model import Finding, Skew
 
 MAX_SAMPLED_TOPICS: Final = 5
@@ -26,6 +25,10 @@ async def with_skew_causes(
     results = list(findings)
 
     async def sample(index: int) -> None:
+        from ktui.adapters.records.key_stats.sampler import (
+            sample_keys,
+        )  # Most reviews need no record decoders.
+
         skew, topic = skews[index], topics.get(findings[index].topic)
         assert topic is not None
         try:

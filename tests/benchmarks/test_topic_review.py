@@ -29,7 +29,7 @@ def test_a_review_takes_at_most_five_times_a_status(tmp_path: Path, report: Repo
     kinds = Counter(finding["kind"] for finding in review["findings"])
     assert review["complete"], review["faults"]
     assert (kinds["never-written"], kinds["idle"]) == (TOPICS // 50, TOPICS // 20)
-    assert b"5,000 of 10,000 topics" in terminal.raw
+    assert b"(5,000 of 10,000)" in terminal.raw
     assert json.loads((tmp_path / "review.json").read_text())["topics"] == TOPICS
     report("status, topic review", f"{status_s:.1f} s, {review_s:.1f} s")
     judge(report, "topic review at 10,000 topics", review_s / status_s, target=5.0, limit=5.0)

@@ -28,6 +28,8 @@ _NO_REPLICA: Final = -1
 _READ_UNCOMMITTED: Final = 0
 _READ_COMMITTED: Final = 1
 _INDEX_BYTES: Final = 4
+_SHORT_LENGTHS: Final = tuple(bytes((length + 1,)) for length in range(127))
+"""The one-byte prefix of a compact string, by its length."""
 _ANY_EPOCH: Final = -1
 LATEST: Final = -1
 EARLIEST: Final = -2
@@ -118,6 +120,8 @@ def encode(
 
 def _encode_topic_name(name: str, *, is_flexible: bool) -> bytes:
     raw = name.encode()
+    if is_flexible and len(raw) < len(_SHORT_LENGTHS):
+        return _SHORT_LENGTHS[len(raw)] + raw
     return (uvarint_bytes(len(raw) + 1) if is_flexible else struct.pack(">h", len(raw))) + raw
 
 
