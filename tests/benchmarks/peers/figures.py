@@ -97,9 +97,11 @@ class Figures:
 
 
 def _merge_versions(earlier: Mapping[str, str], current: Mapping[str, str]) -> dict[str, str]:
-    """Return each tool's version if either run measured it, and otherwise the reason why it is missing."""
-    measured = {name: text for name, text in earlier.items() if not text.startswith("not measured")}
-    return {**current, **measured}
+    """Return each tool's most recently measured version, or the reason why neither run measured it."""
+    return {
+        name: earlier.get(name, text) if text.startswith("not measured") else text
+        for name, text in current.items()
+    }
 
 
 def machine() -> dict[str, Any]:
