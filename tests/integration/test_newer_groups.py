@@ -76,7 +76,7 @@ def test_a_share_group(real: Real) -> None:
     wait_until(
         lambda: part_of(real) == (0, 4, RECORDS, 4), WITHIN_S, "six are accepted, two behind open ones"
     )
-    with Terminal(ktui("-b", real.cluster.bootstrap_servers), columns=120, rows=30) as terminal:
+    with Terminal(ktui("-b", real.cluster.bootstrap_servers), columns=160, rows=30) as terminal:
         terminal.wait_for("● OK", 60)
         member.assigned()  # A heartbeat, so that the session does not expire on a slow machine.
         terminal.press("6")
