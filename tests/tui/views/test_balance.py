@@ -98,6 +98,20 @@ async def test_quitting_prints_how_to_continue_and_cancelling_ends_the_run(exit_
     assert (cluster.replica_counts(), cluster.throttles, cluster.journal()) == ([4, 4, 4, 0], {}, None)
 
 
+async def test_a_running_balance_keeps_the_console_on_its_cluster() -> None:
+    cluster = UnevenCluster()
+    cluster.stall()
+    async with on_brokers(cluster, can_switch=True) as ui:
+        await open_plan(ui, "Moves 3 partitions")
+        await confirm(ui)
+        await ui.until(lambda: bool(cluster.copying) and not ui.app.has_dialog)
+        await ui.command("clusters")
+        await see(ui, "Cannot switch clusters")
+        assert not ui.app.wants_another_cluster
+        cluster.unstall()
+        await see(ui, "Reassigned 3 partitions.")
+
+
 async def test_an_unfinished_balance_is_announced_and_resumed() -> None:
     cluster = UnevenCluster()
     change = (await cluster.executor().plan(BalanceDisks())).change

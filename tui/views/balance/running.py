@@ -21,4 +21,4 @@ class RunningBalance:
 
 
 RUNNING: Final[WeakKeyDictionary[FeedPort, RunningBalance]] = WeakKeyDictionary()
-"""The balances by feed, which outlives its console while the user looks at other clusters."""
+"""The balances by feed, which outlives its console while the user watches a replay."""
