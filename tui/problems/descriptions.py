@@ -26,6 +26,8 @@ SEVERITY_TONE: Final = {Severity.RED: Tone.BAD, Severity.AMBER: Tone.WARN, Sever
 SEVERITY_SIGN: Final = {Severity.RED: "✕", Severity.AMBER: "▲", Severity.NOTE: "·"}
 MIN_NAME_WIDTH: Final = 12
 """The minimum width of a shortened name."""
+DISK_RELIEF_PERCENT: Final = 80
+"""The usage that is suggested as the goal for a nearly full disk, which is enough to end the problem."""
 
 
 @frozen
@@ -335,8 +337,6 @@ def join_with_conjunction(names: Sequence[str], last: str) -> str:
 
 def shell_step(problem: Problem) -> str:
     """Return the next step for CLI and JSON output: a ktui command if one applies, or else a description."""
-    if problem.next is SuggestedAction.FREE_SPACE:
-        return "ktui partition balance, ktui topic review, or grow the disk"
     arguments = _cli_arguments(problem)
     return join_ktui_args(arguments) if arguments else next_step(problem).words
 
@@ -357,6 +357,9 @@ def _cli_arguments(problem: Problem) -> Sequence[str]:
         case SuggestedAction.REASSIGN if about.topic is not None:
             factor = str(problem.replication_factor)
             return ("partition", "reassign", "--topic", about.topic, "--replication-factor", factor)
+        case SuggestedAction.FREE_SPACE:
+            needs_relief = 100 * (problem.effect.used or 0) > DISK_RELIEF_PERCENT
+            return ("partition", "balance", *(("--below", str(DISK_RELIEF_PERCENT)) if needs_relief else ()))
         case SuggestedAction.CLEAR_THROTTLE:
             return ("partition", "reassignments", "--clear-throttle")
         case SuggestedAction.ABORT if about.topic is not None:

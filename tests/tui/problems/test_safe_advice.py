@@ -12,7 +12,14 @@ from ktui.adapters.cluster.model import THROTTLE, BrokerState, ClusterSnapshot, 
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.live.problem_detector import ProblemDetector
-from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.adapters.problems.model import (
+    Problem,
+    ProblemImpact,
+    ProblemKind,
+    ProblemSubject,
+    Severity,
+    SuggestedAction,
+)
 from ktui.tui.cli.watch.output import alert_annotations
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.lines import next_step_line
@@ -92,8 +99,15 @@ def test_the_throttle_of_a_running_reassignment_is_not_to_be_cleared() -> None:
     assert "throttle-left" not in problems(kraft([topic("orders", moving=(0,))], faults=faults))
 
 
-def test_a_full_disk_does_not_invite_deleting_log_files() -> None:
+@pytest.mark.parametrize(
+    ("used", "step"), [(0.96, "ktui partition balance --below 80"), (0.6, "ktui partition balance")]
+)
+def test_a_full_disk_leads_to_a_command_that_only_shows_a_plan(used: float, step: str) -> None:
     full = Problem(
-        ProblemKind.DISK_FULL, ProblemSubject(broker=1), Severity.RED, next=SuggestedAction.FREE_SPACE
+        ProblemKind.DISK_FULL,
+        ProblemSubject(broker=1),
+        Severity.RED,
+        effect=ProblemImpact(used=used),
+        next=SuggestedAction.FREE_SPACE,
     )
-    assert shell_step(full) == "ktui partition balance, ktui topic review, or grow the disk"
+    assert shell_step(full) == step

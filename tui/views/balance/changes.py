@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.operations.balance import BalanceDisksOperation
 from ktui.adapters.changes.operations.cancel_balance import CancelBalance
@@ -18,6 +18,7 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.dialogs.host import DialogFactory, DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
+from ktui.tui.problems.descriptions import DISK_RELIEF_PERCENT
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.formats import counted, ids, number
 from ktui.tui.views.balance.dialog import BalanceDialog, CancelBalanceDialog
@@ -26,9 +27,6 @@ from ktui.tui.views.messages import Navigate
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
-
-_RELIEF_PERCENT: Final = 80
-"""The usage that the form suggests while a disk is nearly full, which is enough to end the problem."""
 
 
 async def balance(app: DialogHost, chosen: Selection) -> None:
@@ -50,15 +48,15 @@ async def balance(app: DialogHost, chosen: Selection) -> None:
     if chosen.is_marked:
         offered["to_brokers"] = ids(broker.id for broker in chosen.resources_as(SelectedBroker))
     full = app.state.problems.of(ProblemKind.DISK_FULL)
-    if any(100 * (problem.effect.used or 0) > _RELIEF_PERCENT for problem in full):
-        offered["below"] = str(_RELIEF_PERCENT)
+    if any(100 * (problem.effect.used or 0) > DISK_RELIEF_PERCENT for problem in full):
+        offered["below"] = str(DISK_RELIEF_PERCENT)
     await show_change_form(
         app, BalanceDisksOperation(), {}, "Balance disks", offered=offered, make_dialog=_dialog_factory(app)
     )
 
 
 async def cancel(app: DialogHost, chosen: Selection) -> None:
-    """Open the dialog that gives up the running or unfinished balance."""
+    """Open the dialog that cancels the running or unfinished balance."""
     del chosen
     if await _find_unfinished(app) is None:
         app.say("No balance is running or unfinished.")
