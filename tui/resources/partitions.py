@@ -73,7 +73,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 yields_key=True, accepts_marks=True, where=CommandLocation("brokers"),
                 keywords="balance disks, rebalance disks, rebalance cluster, balance brokers, uneven disks, "
                 "new broker, empty broker, add broker, scale out, expand cluster, cruise control, resume balance"),
-        Command("cancel-balance", "", "cancel balance", "give up a running or unfinished balance", HelpGroup.CHANGING,
+        Command("cancel-balance", "", "cancel balance", "stop a running or unfinished balance", HelpGroup.CHANGING,
                 words=("cancel-balance",), operation="cancel-balance", opens="views.balance.changes.cancel",
                 is_local=True, where=CommandLocation("moves"), keywords="stop balance, abort balance"),
         Command("cancel-move", "X", "cancel", "cancel the selected reassignments", HelpGroup.CHANGING,

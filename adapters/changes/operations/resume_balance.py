@@ -58,7 +58,7 @@ class ResumeBalanceOperation(BalanceOperation[ResumeBalance]):
     uses = (DocumentedChange("resume a balance", "partition balance --resume", *BALANCE_PERMISSIONS),)
     done = "balanced"
     fields = PACE_FIELDS
-    intro = "To give the balance up instead, close this form and run :cancel-balance."
+    intro = "To cancel the balance instead, close this form and run :cancel-balance."
 
     def build_change(self, values: Values) -> ResumeBalance:
         return ResumeBalance(RequestedSettings.from_values(values))

@@ -79,14 +79,27 @@ def moved_topics(moves: Sequence[Move]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(move.partition[0] for move in moves))
 
 
+def copied_bytes(moves: Sequence[Move]) -> int | None:
+    """Return the bytes that the moves copy, or None if one of them adds a replica of unknown size."""
+    if any(move.added and move.size is None for move in moves):
+        return None
+    return sum(move.moved_bytes or 0 for move in moves)
+
+
 def describe_work(moves: Sequence[Move]) -> str:
     """Return a phrase such as `12 partitions of 3 topics, 4.0 GiB`."""
-    copied = format_size(sum(move.moved_bytes or 0 for move in moves))
+    total = copied_bytes(moves)
+    copied = "size unknown" if total is None else format_size(total)
     return f"{format_count(len(moves), 'partition')} of {format_count(len(moved_topics(moves)), 'topic')}, {copied}"
 
 
-def estimate_seconds(moves: Sequence[Move], throttle: int) -> float:
-    """Return the time that the busiest broker needs to send or receive its bytes, if nothing is written meanwhile."""
+def estimate_seconds(moves: Sequence[Move], throttle: int | None) -> float | None:
+    """Return the time that the busiest broker needs to send or receive its bytes, if nothing is written meanwhile.
+
+    Returns None if there is no throttle or a size is unknown.
+    """
+    if throttle is None or copied_bytes(moves) is None:
+        return None
     received, sent = Counter[int](), Counter[int]()
     for move in moves:
         received.update(dict.fromkeys(move.added, move.size or 0))
@@ -96,8 +109,9 @@ def estimate_seconds(moves: Sequence[Move], throttle: int) -> float:
 
 def pace_facts(moves: Sequence[Move], settings: BatchSettings) -> Iterator[str]:
     """Yield the estimated duration and the throttle that it rests on."""
-    if settings.throttle is not None:
-        duration = format_estimate(estimate_seconds(moves, settings.throttle))
+    seconds = estimate_seconds(moves, settings.throttle)
+    if settings.throttle is not None and seconds is not None:
+        duration = format_estimate(seconds)
         yield f"Takes about {duration} at {_format_rate(settings.throttle)} per broker, longer if producers are busy."
 
 
@@ -113,7 +127,7 @@ def audit_parameters(journal: MoveJournal, moves: Sequence[Move]) -> dict[str, o
     return {
         "run": journal.run_id,
         "partitions": len(moves),
-        "bytes": sum(move.moved_bytes or 0 for move in moves),
+        "bytes": copied_bytes(moves),
         "topics": topics[:_MAX_AUDITED_TOPICS],
         "topic_count": len(topics),
         "rollback_file": str(journal.rollback_path),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
@@ -10,7 +11,7 @@ from ktui.adapters.changes.operations.balance import BalanceDisks
 from ktui.adapters.changes.operations.cancel_balance import CancelBalance
 from ktui.adapters.changes.operations.resume_balance import ResumeBalance
 from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.changes.reassignments.balance_operation import estimate_seconds
+from ktui.adapters.changes.reassignments.balance_operation import copied_bytes, estimate_seconds
 from ktui.adapters.changes.reassignments.reassignment_file import format_reassignment_file
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.model import BrokerUsage, Move
@@ -20,6 +21,8 @@ from ktui.tui.text.moves import move_lines
 from ktui.tui.text.sanitise import safe
 
 _MAX_LISTED_MOVES: Final = 10
+_PLAN_START: Final = re.compile(rb'\s*\{\s*("version"\s*:\s*1\s*,\s*)?"partitions"\s*:\s*\[')
+_PLAN_START_BYTES: Final = 256
 
 
 def print_plan(plan: ChangePlan, moves: Sequence[Move]) -> None:
@@ -39,14 +42,15 @@ def plan_document(change: BalanceDisks | ResumeBalance | CancelBalance) -> dict[
     throttle = (
         None if isinstance(change, CancelBalance) or change.journal is None else change.settings.throttle
     )
+    seconds = estimate_seconds(moves, throttle)
     return {
         "brokers": [] if placement is None else [*map(_broker_document, placement.brokers)],
-        "moved_bytes": sum(move.moved_bytes or 0 for move in moves),
+        "moved_bytes": copied_bytes(moves),
         "reachable": None if placement is None else placement.reachable,
         "why": None if placement is None else placement.why,
         "moves": [*map(_move_document, moves)],
         "throttle": throttle,
-        "estimated_s": None if throttle is None else round(estimate_seconds(moves, throttle), 1),
+        "estimated_s": None if seconds is None else round(seconds, 1),
         "notes": () if placement is None else placement.notes,
     }
 
@@ -75,11 +79,26 @@ def _move_document(move: Move) -> dict[str, object]:
 
 
 def save_plan(path: Path, moves: Sequence[Move]) -> None:
-    """Write the moves in the format of kafka-reassign-partitions. Raises ConfigError if that fails."""
+    """Write the moves in the format of kafka-reassign-partitions.
+
+    Raises ConfigError if that fails, or if it would overwrite a file that is not an earlier plan.
+    """
     text = format_reassignment_file(
         {move.partition: move.after for move in moves}, {move.partition: move.log_dirs for move in moves}
     )
     try:
+        if path.is_file() and not _is_replaceable(path):
+            raise ConfigError(
+                f"Cannot save the plan to {path}: the file exists and is not a reassignment plan. Choose another "
+                "name. Nothing was changed."
+            )
         path.write_text(text, encoding="utf-8")
     except OSError as error:
         raise ConfigError(f"Cannot save the plan to {path}: {error.strerror}. Nothing was changed.") from None
+
+
+def _is_replaceable(path: Path) -> bool:
+    """Return whether a file is empty or begins like a reassignment plan, which may have no moves."""
+    with path.open("rb") as file:
+        start = file.read(_PLAN_START_BYTES)
+    return not start or _PLAN_START.match(start) is not None

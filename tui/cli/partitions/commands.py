@@ -83,12 +83,12 @@ balance = ChangeCommand(
         ),
         click.Option(["--resume"], is_flag=True, help="Continue the unfinished balance of this cluster."),
         click.Option(
-            ["--cancel"], is_flag=True, help="Give up the unfinished balance and remove its throttle."
+            ["--cancel"], is_flag=True, help="Cancel the unfinished balance and remove its throttle."
         ),
         click.Option(
             ["--save-plan", "plan_file"],
             metavar="FILE",
-            help="Write the moves to a file in the kafka-reassign-partitions format.",
+            help="Write the moves to a file in the kafka-reassign-partitions format, replacing an earlier plan.",
         ),
         click.Option(["--json", "as_json"], is_flag=True, help="Print the plan as JSON."),
     ),

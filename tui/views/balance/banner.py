@@ -73,7 +73,7 @@ class BalanceBanner(LinesPanel):
             return (found,)
         key = TextRun(how_to_run(BY_NAME["balance"], state.settings.keymap), Tone.KEY)
         return found, line(
-            "  ", key, " resumes it, and ", TextRun(":cancel-balance", Tone.KEY), " gives it up."
+            "  ", key, " resumes it, and ", TextRun(":cancel-balance", Tone.KEY), " cancels it."
         )
 
 

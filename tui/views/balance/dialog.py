@@ -39,7 +39,7 @@ class BatchedRunDialog(ChangeDialog):
     _run: RunningBalance | None = None
 
     async def _send(self, cluster: LiveCluster, plan: ChangePlan) -> ChangeOutcome:
-        """Run the moves, and publish its progress for as long as it lasts. This runs on the feed's thread."""
+        """Run the moves, and publish their progress until they end. This runs on the feed's thread."""
         feed = self._state.feed
         if feed in RUNNING:
             raise JournalLockedError

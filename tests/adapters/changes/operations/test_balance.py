@@ -13,6 +13,7 @@ import pytest
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations import balance
 from ktui.adapters.changes.operations.balance import BalanceDisks, BalanceDisksOperation
+from ktui.adapters.changes.operations.resume_balance import ResumeBalance
 from ktui.adapters.changes.reassignments.balance_operation import estimate_seconds
 from ktui.adapters.changes.reassignments.batched.journal_file import open_journal
 from ktui.adapters.client.connections.codec import ApiKey
@@ -44,6 +45,26 @@ async def test_the_guard_still_checks_each_moved_topic() -> None:
     with pytest.raises(GuardError, match="is protected"):
         await cluster.executor(ConnectionConfig(protected_topics=("*",))).apply(plan, typed="yes")
     assert (cluster.started, cluster.journal()) == ([], None)
+
+
+@pytest.mark.parametrize(
+    ("target", "guard"),
+    [
+        (ConnectionConfig(protected_topics=("*",)), GuardName.PROTECTED),
+        (ConnectionConfig(environment="production"), GuardName.LOCKED),
+    ],
+)
+async def test_the_guards_of_the_resuming_profile_apply(target: ConnectionConfig, guard: GuardName) -> None:
+    cluster = UnevenCluster()
+    change = (await cluster.executor().plan(BalanceDisks())).change
+    assert isinstance(change, BalanceDisks)
+    assert change.journal is not None
+    async with open_journal(change.journal):
+        pass
+    executor = cluster.executor(target)
+    with pytest.raises(GuardError) as refused:
+        await executor.apply(await executor.plan(ResumeBalance()), typed="yes")
+    assert (refused.value.guard, cluster.started, cluster.audit()[-1]["phase"]) == (guard, [], "refused")
 
 
 async def test_a_partition_that_moved_since_planning_stops_the_balance() -> None:

@@ -16,9 +16,12 @@ import click
 import pytest
 
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal_file import open_journal
 from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.placement.model import Move
 from ktui.tui.cli.exits import exit_code_for, print_error
 from ktui.tui.cli.partitions import balance
 from ktui.tui.cli.partitions.balance_progress import LOG_INTERVAL_S, PlanningProgress, RunProgress
@@ -90,6 +93,7 @@ def test_the_plan_is_drawn_and_nothing_is_changed(
     assert "nothing was changed" in err
     assert "\r" not in err
     assert (cluster.started, cluster.throttles, cluster.audit(), cluster.journal()) == ([], {}, [], None)
+    assert {path.name for path in cluster.state_folder.glob("*")} <= {"ktui.log"}
 
 
 def test_the_json_and_the_saved_file_hold_the_same_moves(
@@ -113,6 +117,36 @@ def test_the_json_and_the_saved_file_hold_the_same_moves(
     assert read_reassignment_file(tmp_path / "plan.json") == {
         (move["topic"], move["partition"]): tuple(move["to"]) for move in plan["moves"]
     }
+
+
+def test_saving_replaces_an_earlier_plan_but_no_other_file(
+    cluster: UnevenCluster, capsys: Capture, tmp_path: Path
+) -> None:
+    path = tmp_path / "client.properties"
+    path.write_text("security.protocol=SSL")
+    assert run("--execute", "--save-plan", str(path)) == 2
+    assert "is not a reassignment plan" in capsys.readouterr().err
+    assert (path.read_text(), cluster.started) == ("security.protocol=SSL", [])
+    path.write_text("")
+    for options in (("--below", "90"), (), ()):
+        assert run(*options, "--save-plan", str(path)) == 0
+    assert len(read_reassignment_file(path)) == 3
+
+
+def test_an_unknown_size_is_not_reported_as_zero(cluster: UnevenCluster, capsys: Capture) -> None:
+    async def save_journal() -> None:
+        moves = [Move(("orders", 0), (1, 2), (4, 2), None)]
+        async with open_journal(
+            MoveJournal.create(cluster.state_folder, cluster.cluster_id, moves, BatchSettings(10**6))
+        ):
+            pass
+
+    asyncio.run(save_journal())
+    assert run("--resume", "--dry-run", "--json") == 0
+    plan = json.loads(capsys.readouterr().out)
+    assert (plan["moved_bytes"], plan["estimated_s"]) == (None, None)
+    assert run("--resume", "--dry-run") == 0
+    assert capsys.readouterr().out.endswith("1 partition of 1 topic, size unknown.\n")
 
 
 def test_a_balance_is_throttled_and_audited_and_a_second_one_has_nothing_to_do(
@@ -166,6 +200,18 @@ def test_the_guards_apply_to_an_unfinished_balance(cluster: UnevenCluster, flag:
     assert run(flag, "--read-only") == 3
     assert cluster.audit()[-1]["phase"] == "refused"
     assert len(cluster.copying) == 1
+
+
+@pytest.mark.parametrize("flag", ["--resume", "--cancel"])
+def test_an_unfinished_balance_is_not_applied_to_another_cluster(
+    cluster: UnevenCluster, capsys: Capture, flag: str
+) -> None:
+    interrupt_a_balance(cluster)
+    assert run(flag, "--expect-cluster-id", "another") == 3
+    cluster.cluster_id = "another"
+    assert run(flag) == 0
+    assert "No unfinished balance" in capsys.readouterr().err
+    assert (len(cluster.started), len(cluster.copying), bool(cluster.throttles)) == (1, 1, True)
 
 
 def test_cancelling_removes_the_move_and_the_throttle(cluster: UnevenCluster, capsys: Capture) -> None:
