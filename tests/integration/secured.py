@@ -28,7 +28,7 @@ PLAINTEXT: Final = "PLAINTEXT"
 
 @dataclass
 class Secured:
-    """One broker and one controller (or ZooKeeper); `state` is the state folder of what runs here."""
+    """Brokers and one controller (or ZooKeeper). `state` is the state directory of the commands that run here."""
 
     mode: SandboxMode
     folder: Path
@@ -37,10 +37,13 @@ class Secured:
     """Variables of the environment."""
     properties: Mapping[str, str] = field(default_factory=dict)
     """Of the servers, over the sandbox's own."""
+    brokers: int = 1
 
     @cached_property
     def sandbox(self) -> Sandbox:
-        spec = SandboxSpec(self.mode, self.folder, 1, 1, self.properties, security=SandboxSecurity.ALL)
+        spec = SandboxSpec(
+            self.mode, self.folder, self.brokers, 1, self.properties, security=SandboxSecurity.ALL
+        )
         return Sandbox(spec, is_guarded=True)
 
     @cached_property

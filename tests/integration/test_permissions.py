@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import signal
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing
 from pathlib import Path
@@ -15,6 +16,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.reassignments.balance_operation import BALANCE_PERMISSIONS
 from ktui.adapters.changes.registry import OPERATIONS
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.sandbox.spec import SandboxMode
@@ -30,7 +32,9 @@ from ktui.tui.actions.permissions import (
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from tests.integration.rights import PRINCIPAL, Rights
 from tests.integration.secured import PLAINTEXT, Secured
+from tests.integration.test_balance_execution import MB, NO_LIMIT, PATIENT
 from tests.support.clients.independent import wait_until
+from tests.support.clients.ledger import Ledger
 from tests.support.clients.sick_groups import Transaction
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
@@ -40,6 +44,7 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 TOPIC: Final = "orders"
 GROUP: Final = "billing"
 RULE: Final = ("--allow-principal", "User:ann", "--operation", "Read", "--topic", TOPIC)
+BALANCE: Final = ("partition", "balance", *NO_LIMIT)
 NEVER: Final = "only with KRaft"
 MISSING_PERMISSION: Final = re.compile("needs|requires|not authorized|denied", re.IGNORECASE)
 
@@ -266,7 +271,7 @@ CHANGED: Final = [
         "balance-disks", "resume-balance", "cancel-balance",
     }
 ]  # fmt: skip
-"""Those left out have the rights of another row, or need several brokers or something under way."""
+"""The others need the permissions of another row, or a change in progress. The balance has a test of its own."""
 
 
 @pytest.mark.parametrize(("name", "use"), CHANGED, ids=[use.what for _, use in CHANGED])
@@ -298,6 +303,67 @@ def test_a_change_needs_the_right_of_its_row(guest: Guest, name: str, use: Docum
 
 def name_of(grant: RequiredPermission) -> str:
     return grant.operation.value
+
+
+@pytest.fixture
+def guest_of_two_brokers(tmp_path: Path) -> Iterator[Guest]:
+    """Start a cluster whose second broker is empty."""
+    secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path, properties=PATIENT, brokers=2)
+    try:
+        secured.sandbox.up()
+        secured.client.create(TOPIC, assignment=[[1]] * 4)
+        ledger = Ledger(secured.at(PLAINTEXT))
+        for index in range(4):
+            ledger.fill(TOPIC, index, 8 * MB)
+        yield Guest(secured)
+    finally:
+        secured.sandbox.down(deletes_data=True, at_once=True)
+
+
+def interrupt_a_balance(guest: Guest) -> None:
+    """Start a slow balance on a terminal, which shows the progress of planning, and press Ctrl-C."""
+    words = (
+        *BALANCE,
+        "--throttle",
+        "1k",
+        "--max-moves",
+        "1",
+        "--execute",
+        *guest.secured.words(*guest.words),
+    )
+    with Terminal(ktui(*words), env=guest.secured.env, keeps_bytes=True) as terminal:
+        terminal.wait_for("Reassigning: 0 of 2", SERVER_PATIENCE_S)
+        assert b"\rPlanning: " in terminal.raw
+        assert "Planning: " not in terminal.screen()
+        terminal.signal(signal.SIGINT)
+        terminal.wait_exit(SERVER_PATIENCE_S)
+
+
+@pytest.mark.kraft
+def test_a_balance_needs_exactly_the_permissions_of_its_row(guest_of_two_brokers: Guest) -> None:
+    guest, client = guest_of_two_brokers, guest_of_two_brokers.secured.client
+    needs = {
+        RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title()))
+        for grant in BALANCE_PERMISSIONS
+    }
+    guest.rights.set(needs - {DESCRIBE_TOPIC})
+    assert "1 topic that you are not authorized to describe" in guest.run(*BALANCE, "--execute")[2]
+    # Alter implies Describe, so Describe on Cluster cannot be withheld by itself.
+    for missing in (need for need in needs if need.operation is not AclOperation.DESCRIBE):
+        guest.rights.set(needs - {missing})
+        code, out, said = guest.run(*BALANCE, "--execute")
+        assert (code, out, missing.text.lower() in said.lower()) == (1, "", True), said
+    assert [seen.replicas for seen in client.topic(TOPIC).values()] == [(1,)] * 4
+    guest.rights.set(needs)
+    interrupt_a_balance(guest)
+    assert "Cancelled the reassignment" in guest.says("partition", "balance", "--cancel")
+    interrupt_a_balance(guest)
+    code, out, said = guest.run(*BALANCE, "--resume", "--throttle", "50M")
+    assert (code, "Reassigned 2 partitions." in out) == (0, True), out + said
+    assert sorted(seen.replicas for seen in client.topic(TOPIC).values()) == [(1,), (1,), (2,), (2,)]
+    assert not [key for key in client.settings(TOPIC) if "throttled" in key]
+    code, out, said = guest.run(*BALANCE)
+    assert (code, "are balanced" in out, "Planning" in out + said) == (0, True, False), out + said
 
 
 # The console
