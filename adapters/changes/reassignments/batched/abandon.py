@@ -19,7 +19,11 @@ from ktui.adapters.changes.reassignments.batched.journal_file import (
 from ktui.adapters.changes.reassignments.batched.outcome import throttle_obstacle
 from ktui.adapters.changes.reassignments.batched.requests import send_reassignments
 from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
-from ktui.adapters.changes.reassignments.batched.verdicts import find_partition, name_partitions
+from ktui.adapters.changes.reassignments.batched.verdicts import (
+    find_partition,
+    has_caught_up,
+    name_partitions,
+)
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.placement.model import Move
@@ -81,7 +85,9 @@ async def _cancel(context: ApplyContext, file: JournalFile, view: ClusterView, m
     for move in in_flight:
         if not view.is_running(move):
             partition = find_partition(topics, move)
-            is_done = partition is not None and partition.replicas == move.after
+            is_done = (
+                partition is not None and partition.replicas == move.after and has_caught_up(partition, move)
+            )
             journal.set_state(move.partition, MoveState.DONE if is_done else MoveState.SKIPPED, _CANCELLED)
     await file.save()
     if journal.in_flight:

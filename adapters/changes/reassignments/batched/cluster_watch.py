@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Container, Iterator, Mapping
 from functools import partial
 from typing import Final
 
@@ -41,6 +41,14 @@ class ClusterView:
         found = self.running.get(move.partition)
         return found is not None and set(found.replicas) - set(found.removing) == set(move.after)
 
+    def moves_except(self, own: Container[TopicPartition]) -> Iterator[Move]:
+        """Yield the running reassignments of all other partitions, as moves of unknown size."""
+        for key, found in self.running.items():
+            if key not in own:
+                before = tuple(broker for broker in found.replicas if broker not in found.adding)
+                after = tuple(broker for broker in found.replicas if broker not in found.removing)
+                yield Move(key, before, after, None)
+
 
 async def read_view(admin: AdminClient, journal: MoveJournal, timeout_s: float) -> ClusterView:
     """Read the brokers and reassignments. Raises WrongClusterError unless this is the journal's cluster."""
@@ -75,9 +83,11 @@ class ReplicationWatch:
         self._due_at = 0.0
         self._lagging: dict[str, dict[int, Replicas]] = {}
         """The replicas that are out of sync, by topic and partition. All of them, for a partition with no leader."""
+        self._running: Mapping[TopicPartition, Reassignment] = {}
+        """The reassignments at the time of the last read, which explain its replicas even after they have ended."""
         self.topic_ids: dict[str, bytes | None] = {}
 
-    async def refresh(self) -> None:
+    async def refresh(self, view: ClusterView) -> None:
         """Read all topics, unless the last read is recent for a cluster of this size."""
         began_at = time.monotonic()
         if began_at < self._due_at:
@@ -90,16 +100,18 @@ class ReplicationWatch:
             self._lagging.pop(name, None)
             self.topic_ids.pop(name, None)
         await run_steps(self._examine(changes.changed))
+        self._running = view.running
         now = time.monotonic()
         self._due_at = now + min(_REST_FACTOR * (now - began_at), _MAX_REST_S)
 
     def under_replicated(self, view: ClusterView) -> frozenset[TopicPartition]:
         """Return the partitions that lack an in-sync replica. One that a reassignment is adding does not count."""
+        running = {**view.running, **self._running}
         return frozenset(
             (topic, index)
             for topic, rows in self._lagging.items()
             for index, lagging in rows.items()
-            if (found := view.running.get((topic, index))) is None or not set(lagging) <= set(found.adding)
+            if (found := running.get((topic, index))) is None or not set(lagging) <= set(found.adding)
         )
 
     def _examine(self, topics: Collection[TopicState]) -> Steps[None]:

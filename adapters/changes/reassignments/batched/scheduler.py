@@ -90,7 +90,7 @@ class MoveScheduler:
 
     async def _record_baseline(self, view: ClusterView) -> Baseline:
         """Record the topic IDs, and the faults that are not this run's doing and must not pause it."""
-        await self._watch.refresh()
+        await self._watch.refresh(view)
         names, known = {topic for topic, _ in self._moves}, self._watch.topic_ids
         self._journal.baseline = Baseline(
             {name: topic_id for name in sorted(names) if (topic_id := known.get(name)) is not None},
@@ -143,7 +143,7 @@ class MoveScheduler:
             return pause_reason(down, ())
         if not self._queue:
             return None
-        await self._watch.refresh()
+        await self._watch.refresh(view)
         short = self._watch.under_replicated(view)
         baseline.under_replicated &= short
         return pause_reason((), short - baseline.under_replicated - self._journal.in_flight.keys())
@@ -181,7 +181,8 @@ class MoveScheduler:
     async def _with_room(self, view: ClusterView, moves: Collection[Move]) -> list[Move]:
         """Return the moves whose destinations stay under the limit, and postpone the others."""
         destinations = {broker for move in moves for broker in move.added}
-        arriving = [move for move in self._in_flight if not destinations.isdisjoint(move.added)]
+        running = (*self._in_flight, *view.moves_except(self._journal.in_flight))
+        arriving = [move for move in running if not destinations.isdisjoint(move.added)]
         disks = await read_disks(self._context.admin, (*arriving, *moves), view.up)
         disks.require(destinations)
         for move in (*arriving, *moves):

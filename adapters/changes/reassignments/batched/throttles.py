@@ -29,6 +29,7 @@ from ktui.adapters.changes.reassignments.throttle import (
 )
 from ktui.adapters.changes.reassignments.throttled_replicas import add_entries, remove_entries, split_entries
 from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.placement.model import Move
@@ -135,7 +136,10 @@ class RunThrottles:
         changed = {
             topic for topic, lists in wanted.items() if topic in starting or lists != self._listed.get(topic)
         }
-        current = await self._read_lists(changed | (added.keys() - wanted.keys()))
+        current = await self._read_lists(changed | (added.keys() - wanted.keys()), wanted)
+        if unknown := (wanted.keys() & starting) - current.keys():
+            # The move would start unthrottled. The next round skips it if the topic really is gone.
+            raise unknown_topic(min(unknown))
         for topic in changed & current.keys():
             for key, entries in wanted[topic].items():
                 present = split_entries(current[topic].get(key))
@@ -168,17 +172,19 @@ class RunThrottles:
                 raise
         self._listed[topic] = wanted
 
-    async def _read_lists(self, topics: Collection[str]) -> dict[str, ThrottleConfigs]:
-        """Read the lists of these topics. A deleted topic is omitted, and dropped from the journal."""
+    async def _read_lists(
+        self, topics: Collection[str], moving: Collection[str]
+    ) -> dict[str, ThrottleConfigs]:
+        """Read the lists of these topics. An unknown topic is omitted, and leaves the journal unless it is moving."""
         current: dict[str, ThrottleConfigs] = {}
         for topic, lists in (await describe_throttled_replicas(self._context.admin, sorted(topics))).items():
             if not isinstance(lists, RequestError):
                 current[topic] = lists
-            elif lists.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+            elif lists.code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+                raise lists
+            elif topic not in moving:
                 self._journal.added_entries.pop(topic, None)
                 self._listed.pop(topic, None)
-            else:
-                raise lists
         return current
 
     async def _alter(self, owner: ConfigOwner, values: ThrottleConfigs) -> None:

@@ -33,6 +33,11 @@ def find_partition(topics: Mapping[str, TopicDescription], move: Move) -> Partit
     return rows[index] if index < len(rows) else None
 
 
+def has_caught_up(partition: Partition, move: Move) -> bool:
+    """Return whether a move's new replicas are in sync. Metadata lists them as replicas from the start."""
+    return set(move.added) <= set(partition.isr)
+
+
 def judge_move(
     move: Move,
     state: MoveState,
@@ -42,8 +47,9 @@ def judge_move(
 ) -> Verdict:
     """Compare a move that is pending or in flight with the cluster. `topics` must be read after `view`."""
     topic, partition = topics.get(move.partition[0]), find_partition(topics, move)
+    was_sent = state is not MoveState.PENDING
     if topic is None:
-        return Verdict(MoveState.SKIPPED, TOPIC_DELETED)
+        return Verdict(MoveState.SKIPPED, TOPIC_DELETED, may_be_stale=was_sent)
     if partition is None or (
         topic.id is not None and baseline.topic_ids.get(topic.name, topic.id) != topic.id
     ):
@@ -54,8 +60,7 @@ def judge_move(
         return Verdict(MoveState.SKIPPED, "someone else started another reassignment")
     is_reorder = set(move.before) == set(move.after)
     if partition.replicas == move.after or (set(partition.replicas) == set(move.after) and not is_reorder):
-        return Verdict(MoveState.DONE)
-    was_sent = state is not MoveState.PENDING
+        return Verdict(MoveState.DONE, may_be_stale=not has_caught_up(partition, move))
     if state is MoveState.RUNNING and set(partition.replicas) == set(move.before):
         return Verdict(MoveState.SKIPPED, "someone else cancelled the reassignment", may_be_stale=True)
     if partition.replicas != move.before:

@@ -22,7 +22,7 @@ async def test_only_changed_topics_are_examined(
         cluster.put(name, ((1, 2),))
         cluster.edit((name, 0), isr=(1,))
     watch, examined = ReplicationWatch(cluster), list[bytes]()
-    await watch.refresh()
+    await watch.refresh(IDLE)
     original = cluster_watch._lagging_replicas
 
     def counting(table: bytes) -> Iterator[tuple[int, tuple[int, ...]]]:
@@ -32,7 +32,7 @@ async def test_only_changed_topics_are_examined(
     monkeypatch.setattr(cluster_watch, "_lagging_replicas", counting)
     cluster.edit(("b", 0), isr=(2, 1), leader=2)
     del cluster.topics["c"]
-    await watch.refresh()
+    await watch.refresh(IDLE)
     assert (len(examined), watch.under_replicated(IDLE)) == (1, {("a", 0), ("d", 0)})
 
 
@@ -47,6 +47,6 @@ async def test_slow_reads_are_spaced_by_their_cost(monkeypatch: pytest.MonkeyPat
     cluster.before_request = take_a_second
     watch = ReplicationWatch(cluster)
     while now[0] < 25:
-        await watch.refresh()
+        await watch.refresh(IDLE)
         now[0] += 1
     assert reads == [0, 11, 22]

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.changes.reassignments.batched import scheduler
+from ktui.adapters.changes.reassignments.batched import cluster_watch, scheduler
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings
 from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
 from ktui.adapters.changes.reassignments.throttle import (
@@ -21,6 +21,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AuthorizationError, ConnectionLostError, NoResponseError, RequestError
+from ktui.adapters.placement.model import Move
 from tests.adapters.changes.fake_admin import SECOND_ID
 from tests.adapters.changes.reassignments.batched.moving_cluster import SETTINGS, SIZE, MovingCluster
 
@@ -148,6 +149,16 @@ async def test_the_limit_counts_current_sizes_and_moves_in_flight(
     assert evidence.notes[0] == "Skipped orders-2: the disk of broker 4 would be more than 85% full."
 
 
+async def test_the_limit_counts_what_other_reassignments_have_yet_to_write(cluster: MovingCluster) -> None:
+    cluster.put("other", ((3,),))
+    cluster.duration = lambda key: 1_000 if key[0] == "other" else 1
+    cluster.reassign(("other", 0), (4,))
+    cluster.other_bytes[4], cluster.sizes["other", 0] = 80 * SIZE, 4 * SIZE
+    evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), BatchSettings(None))
+    assert cluster.started == [FIRST]
+    assert evidence.notes == ("Skipped orders-1: the disk of broker 4 would be more than 85% full.",)
+
+
 async def test_a_move_that_does_not_fit_waits_for_the_moves_that_make_room(
     cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -170,6 +181,18 @@ async def test_a_new_under_replicated_partition_pauses_the_run(cluster: MovingCl
     assert (started, evidence.done) == ([1], "Reassigned 2 partitions.")
     pauses = {report.partition(". ")[0] for report in cluster.reports if report.startswith("Paused")}
     assert pauses == {"Paused: other-1 became under-replicated"}
+
+
+async def test_a_move_that_ended_since_the_last_read_of_all_topics_is_no_fault(
+    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def grow_large() -> None:
+        monkeypatch.setattr(cluster_watch, "_REST_FACTOR", 10**9)
+        monkeypatch.setattr(cluster_watch, "_MAX_REST_S", 0.5)
+
+    on_first_start(cluster, grow_large)
+    await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
+    assert [report for report in cluster.reports if report.startswith("Paused")] == []
 
 
 async def test_a_partition_that_recovers_and_fails_again_pauses_the_run(cluster: MovingCluster) -> None:
@@ -321,6 +344,44 @@ async def test_interference_is_skipped_and_reported(
     assert cluster.started.count(FIRST) == 1
     assert (SECOND in cluster.started) == ("orders-1" not in note)
     assert (cluster.row(("last", 0)).replicas, cluster.throttles) == ((1, 4), {})
+
+
+async def test_a_cancelled_replica_that_metadata_still_lists_is_not_done(cluster: MovingCluster) -> None:
+    def cancel_with_stale_metadata() -> None:
+        if cluster.ticks == 2:
+            cluster.copying.clear()
+        elif cluster.ticks == 3:
+            cluster.edit(FIRST, replicas=(1, 2))
+
+    cluster.on_tick = cancel_with_stale_metadata
+    evidence = await cluster.run(cluster.plan(((1, 2), (1, 2, 4))))
+    assert evidence.notes == ("Skipped orders-0: someone else cancelled the reassignment.",)
+
+
+async def test_a_move_does_not_start_while_its_topic_cannot_be_throttled(cluster: MovingCluster) -> None:
+    moves = cluster.plan(TO_FOUR)
+    topics, throttled = dict(cluster.topics), list[bool]()
+
+    def respond_without_topics(api: ApiKey) -> None:
+        is_blank = api is ApiKey.DESCRIBE_CONFIGS and cluster.ticks == 1
+        cluster.topics = {} if is_blank else cluster.topics or topics
+
+    cluster.before_request = respond_without_topics
+    cluster.on_start = lambda _: throttled.append("orders" in cluster.throttles)
+    evidence = await cluster.run(moves)
+    assert (throttled, evidence.is_whole, cluster.throttles) == ([True], True, {})
+
+
+async def test_one_response_without_the_topic_does_not_end_a_running_move(
+    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def read_topics(admin: MovingCluster, moves: list[Move]) -> object:
+        return {} if cluster.ticks == 2 else await cluster_watch.read_topics(admin, moves)
+
+    monkeypatch.setattr(scheduler, "read_topics", read_topics)
+    cluster.duration = lambda _: 6
+    evidence = await cluster.run(cluster.plan(TO_FOUR))
+    assert (evidence.done, cluster.throttles) == ("Reassigned 1 partition.", {})
 
 
 async def test_a_new_preferred_leader_is_elected_and_other_leaders_stay(cluster: MovingCluster) -> None:
