@@ -271,7 +271,13 @@ class ReassignOperation(Operation[Reassign]):
         path = change.rollback_path
         assert path is not None
         assert change.original is not None
-        await asyncio.to_thread(save_rollback_file, path, change.original)
+        try:
+            await asyncio.to_thread(save_rollback_file, path, change.original)
+        except OSError as error:
+            # The plan has shown the previous replicas, so this need not block what may be an urgent repair.
+            evidence = await self._start_together(context, plan, change)
+            note = f"Could not save the rollback file {path}: {error.strerror}."
+            return replace(evidence, notes=(*evidence.notes, note))
         try:
             evidence = await self._start_together(context, plan, change)
         except AdapterError:
@@ -485,6 +491,8 @@ def _plan_warnings(
     fewer = sum(len(new) < len(current[key]) for key, new in change.moves.items())
     if fewer:
         yield f"{format_count(fewer, 'partition')} will end up with fewer replicas."
+    if running is UNKNOWN:
+        yield "The rollback file may include replicas that another reassignment is still adding."
     already = 0 if running is UNKNOWN else len(change.moves.keys() & running.keys())
     if change.moves_per_broker is not None:
         if already:

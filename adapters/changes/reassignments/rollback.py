@@ -12,7 +12,6 @@ from ktui.adapters.changes.reassignments.reassignment_file import format_reassig
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.atomic_file import write_atomically
-from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.model import Replicas
 
 _DIRECTORY: Final = "rollbacks"
@@ -35,11 +34,6 @@ def new_rollback_path(state_folder: Path) -> Path:
 
 
 def save_rollback_file(path: Path, assignments: Mapping[TopicPartition, Replicas]) -> None:
-    """Save the assignments from before a reassignment. This blocks, and raises ConfigError on failure."""
-    try:
-        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        write_atomically(path, format_reassignment_file(assignments).encode(), mode=0o600)
-    except OSError as error:
-        raise ConfigError(
-            f"Nothing was reassigned: cannot save the rollback file {path}: {error.strerror}."
-        ) from None
+    """Save the assignments from before a reassignment. This blocks, and raises OSError on failure."""
+    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    write_atomically(path, format_reassignment_file(assignments).encode(), mode=0o600)

@@ -78,8 +78,11 @@ class JournalFile:
 
     @property
     def should_stop(self) -> bool:
-        """Return whether another process is waiting for the lock in order to abandon the run."""
-        return self.journal.path.with_suffix(_STOP_SUFFIX).exists()
+        """Return whether another process is waiting for the lock in order to abandon this run."""
+        try:
+            return self.journal.path.with_suffix(_STOP_SUFFIX).read_bytes() == self.journal.run_id.encode()
+        except OSError:
+            return False
 
     def _write(self) -> None:
         data = encode_journal(self.journal, self._encoded_moves)
@@ -116,7 +119,7 @@ def stop_request(journal: MoveJournal) -> Iterator[None]:
     """Ask the process that has locked the journal to release it, for as long as the context is active."""
     marker = journal.path.with_suffix(_STOP_SUFFIX)
     with _writing(marker):
-        marker.touch()
+        marker.write_bytes(journal.run_id.encode())
     try:
         yield
     finally:
@@ -133,7 +136,12 @@ def _load(journal: MoveJournal) -> JournalFile:
         return JournalFile(stored)
     if not journal.is_new:
         raise NothingToDoError("Nothing to do: the reassignment has ended in the meantime.")
-    save_rollback_file(journal.rollback_path, {move.partition: move.before for move in journal.moves})
+    try:
+        save_rollback_file(journal.rollback_path, {move.partition: move.before for move in journal.moves})
+    except OSError as error:
+        raise ConfigError(
+            f"Nothing was reassigned: cannot save the rollback file {journal.rollback_path}: {error.strerror}."
+        ) from None
     return JournalFile(
         MoveJournal(
             journal.path,

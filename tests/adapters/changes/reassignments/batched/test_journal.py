@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import copy
 import itertools
 import json
@@ -170,6 +171,28 @@ async def test_one_process_runs_a_journal_and_another_can_cancel_it(cluster: Mov
     assert (cluster.throttles, cluster.row(("orders", 1)).replicas) == (EARLIER, (1, 2))
     with pytest.raises(NothingToDoError):
         await run_moves(cluster.context, journal)
+
+
+async def test_a_request_to_stop_an_earlier_run_does_not_stop_this_one(cluster: MovingCluster) -> None:
+    earlier = MoveJournal.create(cluster.state_folder, cluster.cluster_id, (), SETTINGS)
+    with contextlib.ExitStack() as stack:
+        cluster.on_start = lambda _: stack.enter_context(journal_file.stop_request(earlier))
+        evidence = await cluster.run(throttled_plan(cluster))
+    assert evidence.done == "Reassigned 3 partitions."
+
+
+async def test_a_cancelled_replica_that_metadata_still_lists_is_not_counted(cluster: MovingCluster) -> None:
+    def kill(_: object) -> None:
+        raise KilledError
+
+    cluster.on_start = kill
+    with pytest.raises(KilledError):
+        await cluster.run(cluster.plan(((1, 2), (1, 2, 4))))
+    cluster.copying.clear()
+    journal = cluster.journal()
+    assert journal is not None
+    evidence = await abandon_moves(replace(cluster.context, patience=WaitPolicy(10, 0.001)), journal)
+    assert evidence.done == "Cancelled the reassignment after 0 of 1 partition."
 
 
 async def test_cancelling_leaves_a_replaced_move_alone(cluster: MovingCluster) -> None:

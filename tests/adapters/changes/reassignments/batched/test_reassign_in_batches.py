@@ -18,7 +18,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.errors import ConfigError, NoResponseError, RequestError
 from tests.adapters.changes.reassignments.batched.moving_cluster import SIZE, MovingCluster
 
 MOVES = {("orders", index): (1, 4) for index in range(3)}
@@ -63,6 +63,31 @@ async def test_the_rollback_file_omits_replicas_that_are_still_being_added(
     cluster.reassign(("orders", 0), (1, 3))
     await run(executor, Reassign(MOVES))
     assert read_reassignment_file(rollback_files(cluster)[0])["orders", 0] == (1, 2)
+
+
+async def test_only_a_batched_run_requires_the_rollback_file(
+    executor: ChangeExecutor, cluster: MovingCluster
+) -> None:
+    (cluster.state_folder / "rollbacks").touch()
+    with pytest.raises(ConfigError, match=r"^Nothing was reassigned: cannot save the rollback file"):
+        await run(executor, Reassign(MOVES, moves_per_broker=1))
+    assert (cluster.started, cluster.journal()) == ([], None)
+    outcome = await run(executor, Reassign(MOVES))
+    assert (outcome.is_done, outcome.rollback_path) == (True, None)
+    assert outcome.notes[0].startswith("Could not save the rollback file")
+
+
+@pytest.mark.parametrize("moves_per_broker", [None, 1])
+async def test_the_plan_warns_if_the_original_replicas_are_uncertain(
+    executor: ChangeExecutor, cluster: MovingCluster, moves_per_broker: int | None
+) -> None:
+    def fail(api: ApiKey) -> None:
+        if api is ApiKey.LIST_PARTITION_REASSIGNMENTS:
+            raise NoResponseError("no response within 5s")
+
+    cluster.before_request = fail
+    plan = await executor.plan(Reassign(MOVES, moves_per_broker=moves_per_broker))
+    assert any(warning.startswith("The rollback file may include replicas") for warning in plan.warnings)
 
 
 async def test_a_refused_reassignment_leaves_no_rollback_file(
