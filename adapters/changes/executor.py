@@ -104,10 +104,6 @@ class ChangeExecutor:
         self._audit = AuditLog(self._paths.audit)
         self._wait_policy = patience or WaitPolicy()
 
-    def is_protected(self, topic: str) -> bool:
-        """Return whether the profile protects a topic from changes."""
-        return self._guard.protecting_pattern(topic) is not None
-
     async def defaults(self) -> TopicDefaults:
         """Read the brokers' defaults for new topics."""
         return await self.admin.defaults()

@@ -15,11 +15,14 @@ _MAX_NAMED: Final = 8
 
 def name_brokers(ids: Sequence[int]) -> str:
     """Return a phrase such as `broker 1` or `brokers 1, 2 and 3`."""
-    if len(ids) == 1:
-        return f"broker {ids[0]}"
-    if len(ids) > _MAX_NAMED:
-        return f"brokers {', '.join(map(str, ids[:_MAX_NAMED]))} and {len(ids) - _MAX_NAMED} more"
-    return f"brokers {', '.join(map(str, ids[:-1]))} and {ids[-1]}"
+    return f"broker{'' if len(ids) == 1 else 's'} {name_some([*map(str, ids)])}"
+
+
+def name_some(names: Sequence[str]) -> str:
+    """Return a phrase such as `a, b and c`, which ends in `and 5 more` if there are many names."""
+    if len(names) > _MAX_NAMED:
+        names = [*names[:_MAX_NAMED], f"{len(names) - _MAX_NAMED} more"]
+    return names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"
 
 
 def count_partitions(count: int) -> str:

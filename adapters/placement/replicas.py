@@ -16,7 +16,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.brokers import disk_rooms
 from ktui.adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PartitionState, PlacementPlan
-from ktui.adapters.placement.notes import broker_notes, count_partitions, name_brokers, percent
+from ktui.adapters.placement.notes import broker_notes, count_partitions, name_brokers, name_some, percent
 from ktui.adapters.placement.placement import Placement
 from ktui.adapters.placement.result import build_plan
 from ktui.adapters.placement.search import (
@@ -45,12 +45,13 @@ def plan_drain(
     broker: int,
     selected: Collection[TopicPartition] | None = None,
     limit: float = DEFAULT_LIMIT,
-    excluded_topics: Collection[str] = (),
+    *,
+    moves_others: bool = True,
 ) -> PlacementPlan:
     """Plan moving the selected partitions (all, if None) off a broker. This blocks.
 
-    Other selected replicas move too if that clearly lowers the fullest destination, except in `excluded_topics`.
-    Raises ConfigError if the broker does not exist, or if a replica has nowhere to go.
+    With `moves_others`, other selected partitions of the same topics move too if that clearly lowers the fullest
+    destination. Raises ConfigError if the broker does not exist, or if a replica has nowhere to go.
     """
     if all(other.id != broker for other in layout.brokers):
         raise ConfigError(f"Broker {broker} does not exist in this cluster.")
@@ -59,12 +60,14 @@ def plan_drain(
     chosen = _indexes(layout, selected)
     vacancies = [_Vacancy(index, broker) for index in chosen if broker in layout.partitions[index].replicas]
     _check_enough_brokers(placer.placement, vacancies, broker)
+    # Any other topic could be protected, or require permissions that the drain itself does not.
+    topics = {layout.partitions[vacancy.partition].partition[0] for vacancy in vacancies if moves_others}
     bystanders = [
         index
         for index in chosen
         if (entry := layout.partitions[index]).state is PartitionState.HEALTHY
         and broker not in entry.replicas
-        and entry.partition[0] not in excluded_topics
+        and entry.partition[0] in topics
     ]
     placer.fill(vacancies, bystanders)
     plan = build_plan(
@@ -260,8 +263,12 @@ class _Placer:
 
 def _with_overhead_note(plan: PlacementPlan, broker: int) -> PlacementPlan:
     """Add a note if the plan also moves partitions that are not on the drained broker."""
-    extra = sum(broker not in move.before for move in plan.moves)
+    extra = [move for move in plan.moves if broker not in move.before]
     if not extra:
         return plan
-    note = f"The plan also moves {count_partitions(extra)} between other brokers, to keep their disks even."
+    names = name_some([f"{move.partition[0]}-{move.partition[1]}" for move in extra])
+    note = (
+        f"To keep the remaining disks even, the plan also moves {count_partitions(len(extra))} with no replica on "
+        f"broker {broker}: {names}."
+    )
     return replace(plan, notes=(*plan.notes, note))

@@ -110,19 +110,13 @@ class ReassignmentRequest:
             key: replicas for key, replicas in assignments.items() if not self.topics or key[0] in self.topics
         }
 
-    async def plan(
-        self,
-        admin: AdminClient,
-        snapshot: ClusterSnapshot,
-        timeout_s: float,
-        is_protected: Callable[[str], bool],
-    ) -> PlacementPlan:
+    async def plan(self, admin: AdminClient, snapshot: ClusterSnapshot, timeout_s: float) -> PlacementPlan:
         """Read the cluster's layout, and plan the change of replication factor or the drain on a thread.
 
         Raises ConfigError if a replica has nowhere to go, and RequestError if a topic does not exist.
         """
         layout = await read_layout(admin, snapshot, timeout_s)
-        return await asyncio.to_thread(self._plan_on, layout, snapshot, is_protected)
+        return await asyncio.to_thread(self._plan_on, layout, snapshot, moves_others=True)
 
     def plan_moves(
         self, snapshot: ClusterSnapshot, running: RunningReassignments
@@ -133,18 +127,19 @@ class ReassignmentRequest:
             broker: LogDirs(sizes.directories.get(broker, ()), held)
             for broker, held in sizes.replicas.items()
         }
-        plan = self._plan_on(build_layout(snapshot, reports, running), snapshot, lambda topic: True)
+        plan = self._plan_on(build_layout(snapshot, reports, running), snapshot, moves_others=False)
         return {move.partition: move.after for move in plan.moves}
 
     def _plan_on(
-        self, layout: ClusterLayout, snapshot: ClusterSnapshot, is_protected: Callable[[str], bool]
+        self, layout: ClusterLayout, snapshot: ClusterSnapshot, *, moves_others: bool
     ) -> PlacementPlan:
         selected = {key for key, _ in selected_partitions(snapshot, self.topics)}
         if self.factor is not None:
             return plan_replication_factor(layout, self.factor, selected, self.limit)
         assert self.from_broker is not None
-        protected = {topic.name for topic in snapshot.topics if is_protected(topic.name)}
-        return plan_drain(layout, self.from_broker, selected if self.topics else None, self.limit, protected)
+        return plan_drain(
+            layout, self.from_broker, selected if self.topics else None, self.limit, moves_others=moves_others
+        )
 
 
 EMPTY_REASSIGNMENT_REQUEST: Final = ReassignmentRequest()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import partial
 
 import pytest
 
@@ -32,11 +33,16 @@ def unreadable(layout: ClusterLayout, *brokers: int) -> ClusterLayout:
 def test_a_drain_makes_one_more_move_to_avoid_a_fuller_broker() -> None:
     plan = plan_drain(OFF_3, 3)
     assert (after_bytes(plan), plan.moved_bytes, len(plan.moves)) == ([17, 16, 0, 17], 20, 4)
-    assert plan.notes == ("The plan also moves 1 partition between other brokers, to keep their disks even.",)
+    assert plan.notes == (
+        "To keep the remaining disks even, the plan also moves 1 partition with no replica on broker 3: t-3.",
+    )
 
 
-def test_a_drain_leaves_protected_and_unselected_partitions_alone() -> None:
-    assert plan_drain(OFF_3, 3, excluded_topics={"t"}).moved_bytes == 18
+def test_a_drain_leaves_other_topics_and_unselected_partitions_alone() -> None:
+    other_topic = with_partition(with_partition(OFF_3, 3, partition=("u", 0)), 4, partition=("u", 1))
+    assert {move.partition[0] for move in plan_drain(other_topic, 3).moves} == {"t"}
+    assert plan_drain(OFF_3, 3, {("t", index) for index in range(3)}).moved_bytes == 18
+    assert plan_drain(OFF_3, 3, moves_others=False).moved_bytes == 18
     assert [move.partition for move in plan_drain(OFF_3, 3, {("t", 1)}).moves] == [("t", 1)]
 
 
@@ -63,6 +69,15 @@ def test_a_drain_without_room_is_refused_until_the_limit_is_raised() -> None:
     with pytest.raises(ConfigError, match=r"limit of 85% leaves no room for t-0 on broker 2\. Raise"):
         plan_drain(layout, 1)
     assert afters(plan_drain(layout, 1, limit=0.9)) == [(2,)]
+
+
+def test_on_full_disks_only_new_replicas_need_a_higher_limit() -> None:
+    layout = parse("45@1,2 45@2,3 45@3,1 1@1", 3, 100)
+    assert after_bytes(plan_replication_factor(layout, 1, limit=0.01)) == [46, 45, 45]
+    for plan in (partial(plan_replication_factor, layout, 2), partial(plan_drain, layout, 1, {("t", 3)})):
+        with pytest.raises(ConfigError, match="Raise the limit with --limit"):
+            plan()
+        assert plan(limit=0.91).moved_bytes == 1
 
 
 def test_a_full_disk_is_no_reason_to_give_up_rack_spread() -> None:

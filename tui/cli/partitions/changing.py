@@ -114,7 +114,7 @@ async def reassign(
         snapshot = require_topics(await cluster.snapshot())
         operator, placement = cluster.operator, None
         if moves is None:
-            placement = await wanted.plan(operator.admin, snapshot, target.timeout_s, operator.is_protected)
+            placement = await wanted.plan(operator.admin, snapshot, target.timeout_s)
             moves = {move.partition: move.after for move in placement.moves}
         if not moves and wanted.drained_broker is None:
             print_message("No reassignment is needed: the replicas are already assigned as requested.")

@@ -146,4 +146,4 @@ async def _plan(
     wanted: ReassignmentRequest, snapshot: ClusterSnapshot, cluster: LiveCluster
 ) -> PlacementPlan:
     operator = cluster.operator
-    return await wanted.plan(operator.admin, snapshot, operator.timeout_s, operator.is_protected)
+    return await wanted.plan(operator.admin, snapshot, operator.timeout_s)

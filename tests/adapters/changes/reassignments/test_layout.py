@@ -84,18 +84,16 @@ async def test_a_broker_that_does_not_respond_is_unknown(little: LittleCluster) 
 async def test_a_drain_is_planned_by_count_without_describe_on_cluster(little: LittleCluster) -> None:
     for api in (ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_PARTITION_REASSIGNMENTS):
         little.admin.link.answer(api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED})
-    plan = await ReassignmentRequest(from_broker=2).plan(little.admin, ORDERS, 5, lambda name: False)
+    plan = await ReassignmentRequest(from_broker=2).plan(little.admin, ORDERS, 5)
     assert [move.after for move in plan.moves] == [(1, 3), (1, 3)]
     assert "Cannot read the sizes on brokers 1, 2 and 3: this requires Describe on Cluster." in plan.notes
 
 
 async def test_a_request_plans_only_the_selected_partitions(little: LittleCluster) -> None:
-    plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(
-        little.admin, ORDERS, 5, lambda name: False
-    )
+    plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(little.admin, ORDERS, 5)
     assert [(move.partition, move.after) for move in plan.moves] == [(("orders", 1), (1, 2, 3))]
     with pytest.raises(RequestError, match="Topic nobody does not exist"):
-        await ReassignmentRequest(("nobody",), factor=3).plan(little.admin, ORDERS, 5, lambda name: False)
+        await ReassignmentRequest(("nobody",), factor=3).plan(little.admin, ORDERS, 5)
 
 
 def test_the_limit_applies_only_where_ktui_chooses_the_brokers() -> None:
