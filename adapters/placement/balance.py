@@ -46,11 +46,11 @@ def plan_balance(
     mean = _mean_share(placement)
     # Each round judges the result of the previous one as a new run would, so that a second run moves nothing.
     for _ in range(_MAX_ROUNDS):
-        improved, lowest = _improve(placement, goal.below, mean, tick)
+        improved, best = _improve(placement, goal.below, mean, tick)
         if improved is None:
             break
         placement = improved
-    why = explain_obstacle(placement, goal, mean, lowest)
+    why = explain_obstacle(placement, goal, mean, best)
     plan = build_plan(placement, balance_notes(layout, goal), why)
     progress(1.0)
     return plan
@@ -123,23 +123,23 @@ def _mean_share(placement: Placement) -> float:
 
 def _improve(
     placement: Placement, below: float | None, mean: float, tick: Tick
-) -> tuple[Placement | None, float]:
-    """Return a better placement, or None if none is worth its moves, and the lowest share found for the fullest."""
+) -> tuple[Placement | None, Placement]:
+    """Return a better placement, or None if none is worth its moves, and the most even one that was found."""
     fullest = fullest_share(placement)
     if below is not None and fullest <= below:
-        return None, fullest
+        return None, placement
     best = levelled(placement, tick)
     levels = dict(best.load)
     enough = below if below is not None and below >= mean else (1 + PRECISION) * mean
     lowest = lower_fullest(best, enough, tick)
     if below is not None and lowest <= below:
-        return cheapest_within(placement, best, caps_at(placement, below), tick), lowest
+        return cheapest_within(placement, best, caps_at(placement, below), tick), best
     if lowest <= (1 + PRECISION) * mean:
         lowest = mean
     if fullest > (1 + TOLERANCE) * lowest:
-        return cheapest_within(placement, best, caps_at(placement, (1 + AIM) * lowest), tick), lowest
+        return cheapest_within(placement, best, caps_at(placement, (1 + AIM) * lowest), tick), best
     rest = _even_rest(placement, levels, tick) if below is None else _relieve_rest(placement, below, tick)
-    return rest, lowest
+    return rest, best
 
 
 def _even_rest(start: Placement, levels: Mapping[int, int], tick: Tick) -> Placement | None:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.placement.brokers import capacity_bytes, is_closed, is_measured
-from ktui.adapters.placement.disk_room import DiskRoom, volumes
+from ktui.adapters.placement.disk_room import DiskRoom, bytes_at, volumes
 from ktui.adapters.placement.model import BalanceGoal, BrokerLayout, ClusterLayout, PartitionState
 
 _MAX_NAMED: Final = 8
@@ -73,6 +73,12 @@ def balance_notes(layout: ClusterLayout, goal: BalanceGoal) -> Iterator[str]:
         (broker for broker in layout.brokers if broker.is_up and not is_measured(broker)),
     )
     yield from broker_notes(layout.brokers, goal.limit)
+    if (below := goal.below) is not None:
+        yield from _note(
+            f"One of several disks is more than {percent(below)} full on {{}}, and may stay so. The goal applies to "
+            "a broker's disks together.",
+            (broker for broker in layout.brokers if _has_disk_above(broker, below)),
+        )
     staying = Counter[str]()
     for entry in layout.partitions:
         if entry.partition[0] in goal.excluded_topics:
@@ -86,6 +92,12 @@ def balance_notes(layout: ClusterLayout, goal: BalanceGoal) -> Iterator[str]:
         yield f"The plan leaves out {count_partitions(staying.total())}: {reasons}."
     if staying["empty"] > len(layout.partitions) / 2:
         yield "Most partitions are empty. Balancing evens out bytes, so the replica counts may stay uneven."
+
+
+def _has_disk_above(broker: BrokerLayout, share: float) -> bool:
+    """Return whether a broker has several disks, of which at least one is fuller than this share."""
+    found = volumes(broker.directories) or ()
+    return len(found) > 1 and any(disk.used_bytes > bytes_at(share, disk.total_bytes) for disk in found)
 
 
 def _shares_volume(broker: BrokerLayout) -> bool:

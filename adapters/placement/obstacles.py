@@ -6,11 +6,11 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.placement.brokers import is_closed
+from ktui.adapters.placement.brokers import is_closed, is_measured
 from ktui.adapters.placement.model import BalanceGoal
 from ktui.adapters.placement.notes import name_brokers, percent
 from ktui.adapters.placement.placement import Placement
-from ktui.adapters.placement.search import TOLERANCE
+from ktui.adapters.placement.search import TOLERANCE, fullest_share
 
 _UNDERFILLED: Final = 0.5
 """The fraction of the mean under which a broker counts as left out of the balance."""
@@ -18,31 +18,39 @@ _SAMPLED_REPLICAS: Final = 200
 _TOO_COARSE: Final = "the replicas are too large to divide more evenly."
 
 
-def explain_obstacle(placement: Placement, goal: BalanceGoal, mean: float, lowest: float) -> str | None:
-    """Return why the goal is out of reach, or None if it is not.
+def explain_obstacle(placement: Placement, goal: BalanceGoal, mean: float, best: Placement) -> str | None:
+    """Return why the goal is out of reach, or None if it is known to be reached.
 
-    `lowest` is the lowest share that was found for the fullest broker.
+    `best` is the most even placement that was found. The plan stops short of it, and so of the obstacle.
     """
     share = placement.share
     fullest = max(share, key=share.__getitem__)
     if goal.below is not None:
         if share[fullest] <= goal.below:
-            return None
+            return _why_unknown(placement)
         outcome = f"Broker {fullest} stays {percent(share[fullest])} full"
         if mean > goal.below:
             return f"{outcome}: the disks are {percent(mean)} full on average. Add disks or delete data."
-        return f"{outcome}: {_why_full(placement, goal, fullest, goal.below)}"
-    if lowest > (1 + TOLERANCE) * mean:
+        return f"{outcome}: {_why_full(placement, best, goal, fullest, goal.below)}"
+    if fullest_share(best) > (1 + TOLERANCE) * mean:
         outcome = f"Broker {fullest} stays {share[fullest] / mean - 1:.0%} above the mean"
-        return f"{outcome}: {_why_full(placement, goal, fullest, mean)}"
+        return f"{outcome}: {_why_full(placement, best, goal, fullest, mean)}"
     emptiest = min(placement.rooms, key=share.__getitem__, default=fullest)
     if share[emptiest] < _UNDERFILLED * mean:
         outcome = f"Broker {emptiest} stays {1 - share[emptiest] / mean:.0%} below the mean"
-        return f"{outcome}: {_why_blocked(placement, goal, fullest, [emptiest])}"
-    return None
+        return f"{outcome}: {_why_blocked(best, goal, fullest, [emptiest])}"
+    return _why_unknown(placement)
 
 
-def _why_full(placement: Placement, goal: BalanceGoal, broker: int, wanted: float) -> str:
+def _why_unknown(placement: Placement) -> str | None:
+    """Return why the goal cannot be confirmed although all measured brokers meet it, or None if it can."""
+    unknown = [broker.id for broker in placement.layout.brokers if broker.is_up and not is_measured(broker)]
+    if not unknown:
+        return None
+    return f"The disk usage of {name_brokers(unknown)} is unknown, so the plan covers only the other brokers."
+
+
+def _why_full(placement: Placement, best: Placement, goal: BalanceGoal, broker: int, wanted: float) -> str:
     """Return the reason why a broker stays above the wanted share."""
     allowed, held = wanted * placement.capacity[broker], placement.movable[broker]
     if held and held[-1][0] > allowed:
@@ -55,7 +63,7 @@ def _why_full(placement: Placement, goal: BalanceGoal, broker: int, wanted: floa
             "unhealthy or already moving."
         )
     emptier = [other for other, share in placement.share.items() if share < wanted]
-    return _why_blocked(placement, goal, broker, emptier)
+    return _why_blocked(best, goal, broker, emptier)
 
 
 def _why_blocked(placement: Placement, goal: BalanceGoal, source: int, targets: Iterable[int]) -> str:
@@ -72,8 +80,8 @@ def _why_blocked(placement: Placement, goal: BalanceGoal, source: int, targets: 
     if blocked["limit"]:
         return (
             f"more replicas would take {name_brokers(sorted(blocked['limit']))} above the limit of "
-            f"{percent(goal.limit)}. Raise the limit. If this plan frees space there, another run afterwards can "
-            "get further."
+            f"{percent(goal.limit)}. Raise the limit with --limit. If this plan frees space there, another run "
+            "afterwards can get further."
         )
     if blocked["excluded"]:
         return f"only {name_brokers(sorted(goal.to_brokers))} may receive replicas."

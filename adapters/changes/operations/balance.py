@@ -175,7 +175,7 @@ def _facts(change: BalanceDisks, placement: PlacementPlan) -> Iterator[str]:
         yield f"Moves {describe_work(placement.moves)}."
         yield from pace_facts(placement.moves, change.settings)
     elif not placement.reachable:
-        yield "Nothing to move: no possible move gets closer to the goal."
+        yield "Nothing to move: no worthwhile move gets closer to the goal."
     elif change.below is not None:
         scope = "shown" if all(usage.capacity_bytes for usage in placement.brokers) else "of known size"
         yield f"Nothing to move: no disk {scope} is more than {100 * change.below:g}% full."

@@ -25,6 +25,7 @@ from tests.adapters.placement.layouts import (
 EVEN = BalanceGoal()
 NEW_BROKER = parse("10@1,2 10@2,3 10@3,1 10@1,2 10@2,3 10@3,1", 4)
 LOPSIDED = parse("10@1 " * 6, 3)
+UNREADABLE = with_broker(parse("10@1 10@2 950@3", 3), 3, directories=(), stored_bytes=None)
 
 
 @pytest.mark.parametrize(
@@ -60,6 +61,13 @@ def test_cases_with_a_proven_best_plan(
         (parse("10@1,2 10@1,3 " * 3, 3, racks="abb"), EVEN, "would reduce their rack spread"),
         (LOPSIDED, BalanceGoal(to_brokers=frozenset({2})), "only broker 2 may receive replicas"),
         (LOPSIDED, BalanceGoal(limit=0.01), r"above the limit of 1%.*another run"),
+        (
+            with_broker(parse("10@1 " * 60, 2), 2, directories=(disk(1_000, 700),)),
+            EVEN,
+            "broker 2 above the limit of 85%. Raise the limit with --limit",
+        ),
+        (UNREADABLE, EVEN, "usage of broker 3 is unknown"),
+        (UNREADABLE, BalanceGoal(below=0.8), "usage of broker 3 is unknown"),
         (LOPSIDED, BalanceGoal(excluded_topics=frozenset({"t"})), "cannot move, such as protected"),
         (LOPSIDED, BalanceGoal(below=0.01), "the disks are 2% full on average"),
         (build([(10, (1, 2))] * 4, {1: 100, 2: 200}), EVEN, "already have replicas"),
@@ -111,6 +119,14 @@ def test_below_counts_other_files_and_moves_no_more_than_it_must() -> None:
 def test_below_relieves_the_other_brokers_if_one_cannot_get_there() -> None:
     plan = plan_balance(parse("90@1 50@2 33@2 1@3", 3, 100), BalanceGoal(below=0.8))
     assert (after_bytes(plan), plan.reachable) == ([90, 50, 34], False)
+
+
+def test_below_names_a_full_disk_that_the_brokers_other_disks_hide() -> None:
+    disks = disk(1_000, 950, "/a"), disk(1_000, 0, "/b")
+    layout = with_broker(parse("10@1 " * 95, 2), 1, directories=disks)
+    (note,) = plan_balance(layout, BalanceGoal(below=0.8)).notes
+    assert note.startswith("One of several disks is more than 80% full on broker 1")
+    assert not plan_balance(layout, BalanceGoal(below=0.95)).notes
 
 
 def test_only_the_named_brokers_receive_replicas() -> None:

@@ -168,7 +168,7 @@ def test_a_balance_is_throttled_and_audited_and_a_second_one_has_nothing_to_do(
 def test_a_goal_that_is_out_of_reach_is_not_called_balanced(cluster: UnevenCluster, capsys: Capture) -> None:
     assert run("--limit", "5%", "--execute") == 0
     out, err = capsys.readouterr()
-    assert "no possible move gets closer" in out
+    assert "no worthwhile move gets closer" in out
     assert "above the limit of 5%" in err
     assert cluster.started == []
 
