@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
@@ -29,6 +29,7 @@ _MAX_ROUNDS: Final = 20
 _TICKS_PER_REPORT: Final = 256
 _MANY_MOVES: Final = 4
 _LARGE_GAIN: Final = 0.5
+_NOTABLE_GAIN: Final = 0.2
 
 
 def plan_balance(
@@ -46,12 +47,13 @@ def plan_balance(
     mean = _mean_share(placement)
     # Each round judges the result of the previous one as a new run would, so that a second run moves nothing.
     for _ in range(_MAX_ROUNDS):
-        improved, best = _improve(placement, goal.below, mean, tick)
+        improved, best = _improve(placement, goal, mean, tick)
         if improved is None:
             break
         placement = improved
     why = explain_obstacle(placement, goal, mean, best)
-    plan = build_plan(placement, balance_notes(layout, goal), why)
+    uneven = _uneven_note(placement, best, mean) if goal.below is None else ()
+    plan = build_plan(placement, (*balance_notes(layout, goal), *uneven), why)
     progress(1.0)
     return plan
 
@@ -122,10 +124,10 @@ def _mean_share(placement: Placement) -> float:
 
 
 def _improve(
-    placement: Placement, below: float | None, mean: float, tick: Tick
+    placement: Placement, goal: BalanceGoal, mean: float, tick: Tick
 ) -> tuple[Placement | None, Placement]:
     """Return a better placement, or None if none is worth its moves, and the most even one that was found."""
-    fullest = fullest_share(placement)
+    below, fullest = goal.below, fullest_share(placement)
     if below is not None and fullest <= below:
         return None, placement
     best = levelled(placement, tick)
@@ -138,11 +140,12 @@ def _improve(
         lowest = mean
     if fullest > (1 + TOLERANCE) * lowest:
         return cheapest_within(placement, best, caps_at(placement, (1 + AIM) * lowest), tick), best
-    rest = _even_rest(placement, levels, tick) if below is None else _relieve_rest(placement, below, tick)
-    return rest, best
+    if below is None:
+        return _even_rest(placement, levels, goal.limit, tick), best
+    return _relieve_rest(placement, below, tick), best
 
 
-def _even_rest(start: Placement, levels: Mapping[int, int], tick: Tick) -> Placement | None:
+def _even_rest(start: Placement, levels: Mapping[int, int], limit: float, tick: Tick) -> Placement | None:
     """Bring the brokers after the fullest close to their reachable levels. Returns None if they are close enough."""
     if all(abs(start.load[broker] - level) <= TOLERANCE * level for broker, level in levels.items()):
         return None
@@ -155,7 +158,24 @@ def _even_rest(start: Placement, levels: Mapping[int, int], tick: Tick) -> Place
         return min(surplus, deficit, levelling(placement, source, target))
 
     count = pour(placement, allowance, tick)
-    return placement if count >= _MANY_MOVES or (count and _is_clear_gain(start, placement)) else None
+    if not count:
+        return None
+    is_worthwhile = (
+        count >= _MANY_MOVES
+        or _is_clear_gain(start, placement)
+        or _relieves_full_disk(start, placement, limit)
+    )
+    return placement if is_worthwhile else None
+
+
+def _relieves_full_disk(before: Placement, after: Placement, limit: float) -> bool:
+    """Return whether the moves take bytes off a broker whose disks are above the limit."""
+    caps = caps_at(before, limit)
+    return any(
+        before.load[broker.id] > max(after.load[broker.id], caps[broker.id] - other)
+        for broker in before.layout.brokers
+        if broker.id in before.load and (other := other_bytes(broker)) is not None
+    )
 
 
 def _is_clear_gain(before: Placement, after: Placement) -> bool:
@@ -168,6 +188,21 @@ def _is_clear_gain(before: Placement, after: Placement) -> bool:
     gain = max(abs(share - before.share[broker]) for broker, share in changed.items())
     is_level = max(changed.values()) <= (1 + PRECISION) * min(changed.values())
     return is_level or gain >= _LARGE_GAIN * fullest_share(before)
+
+
+def _uneven_note(placement: Placement, best: Placement, mean: float) -> Iterator[str]:
+    """Yield a note if a broker after the fullest could get much lower, but its moves were not worthwhile."""
+    fullest = fullest_share(placement)
+    uneven = [
+        broker
+        for broker, share in placement.share.items()
+        if (1 + TOLERANCE) * mean < share < fullest and best.share[broker] < (1 - _NOTABLE_GAIN) * share
+    ]
+    if uneven:
+        yield (
+            f"The plan leaves {name_brokers(uneven)} above the mean, because moving a few large replicas from "
+            "there would not lower the fullest broker. To move them anyway, set a target usage with --below."
+        )
 
 
 def _relieve_rest(start: Placement, below: float, tick: Tick) -> Placement | None:

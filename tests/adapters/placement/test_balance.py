@@ -98,6 +98,21 @@ def test_the_next_brokers_are_balanced_when_the_fullest_cannot_be() -> None:
     assert after_bytes(plan_balance(parse("100@1 " + "7@2 " * 9, 3), EVEN)) == [100, 35, 28]
 
 
+def test_a_disk_above_the_limit_is_relieved_when_the_fullest_cannot_be() -> None:
+    layout = parse("950@1 460@2 440@2", 3)
+    plan = plan_balance(layout, EVEN)
+    assert after_bytes(plan) == [950, 460, 440]
+    assert not plan_balance(applied(layout, plan), EVEN).moves
+
+
+def test_a_broker_that_stays_uneven_is_named_and_below_relieves_it() -> None:
+    layout = parse("800@1 300@2 200@2 100@2", 4)
+    plan = plan_balance(layout, EVEN)
+    assert not plan.moves
+    assert "leaves broker 2 above the mean" in plan.notes[0]
+    assert after_bytes(plan_balance(layout, BalanceGoal(below=0.4)))[:2] == [800, 400]
+
+
 def test_a_new_broker_is_filled_although_the_others_are_within_five_percent() -> None:
     layout = build([(10, (1 + index % 30,)) for index in range(3_000)], dict.fromkeys(range(1, 32), 10_000))
     plan = plan_balance(layout, EVEN)
