@@ -26,6 +26,8 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 ROOT: Final = Path(__file__).resolve().parents[2]
 WITHIN_S: Final = SERVER_PATIENCE_S
+NO_LIMIT: Final = ("--limit", "100")
+"""Options for a command that places replicas. The brokers share the machine's disk, however full that is."""
 
 
 @dataclass

@@ -24,7 +24,7 @@ from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.common.errors import GuardError, RequestError
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.real import WITHIN_S, Real
+from tests.integration.real import NO_LIMIT, WITHIN_S, Real
 from tests.support.clients.independent import wait_until
 
 pytestmark = pytest.mark.integration
@@ -131,6 +131,7 @@ def test_moved_throttled_elected_and_the_throttle_taken_off(real: Real) -> None:
         "3",
         "--throttle",
         "5000000",
+        *NO_LIMIT,
     )
     shown = real.done(*words)
     assert shown.splitlines() == ["moved-0   1,2 → 1,2,3", "moved-1   2,3 → 2,3,1"]

@@ -27,7 +27,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.benchmarks.peers.tools import kafka_tools
-from tests.integration.real import Real
+from tests.integration.real import NO_LIMIT, Real
 from tests.support.clients.independent import PlainZooKeeper, wait_until
 from tests.support.clients.ledger import Ledger
 from tests.support.figures import Report
@@ -44,8 +44,6 @@ PATIENT: Final = {
 }
 """With the sandbox's short timeouts, a busy machine loses replicas and brokers that nobody touched."""
 RUN_S: Final = 4 * SERVER_PATIENCE_S
-NO_LIMIT: Final = ("--limit", "100")
-"""The brokers share the disk of the machine, however full that is."""
 Assignment = Mapping[tuple[str, int], tuple[int, ...]]
 
 

@@ -8,7 +8,7 @@ import pytest
 from confluent_kafka.admin import ResourceType  # type: ignore[attr-defined]
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.real import WITHIN_S, Real
+from tests.integration.real import NO_LIMIT, WITHIN_S, Real
 from tests.integration.test_administration import ON_BROKER
 from tests.integration.test_administration_by_keyboard import PATIENCE_S, answer, ask, go, has
 from tests.support.clients.independent import wait_until
@@ -69,7 +69,7 @@ def test_a_broker_by_keyboard(real: Real) -> None:
         go(terminal, "broker 2", "leaving")
         terminal.press("M")
         # The form starts with the topic under the cursor, which may be one that another test left.
-        ask(terminal, "Reassign partitions", "tab", "tab", "leaving")
+        ask(terminal, "Reassign partitions", "tab", "tab", "leaving", "tab", "tab", "100")
         answer(terminal, "leaving-0", "yes", "Reassigned 2 partitions")
         real.wait_for_replicas("leaving", {0: {1, 3}, 1: {1, 3}})
 
@@ -86,7 +86,7 @@ def test_by_hand_off_a_broker_and_every_leader_from_the_shell(real: Real) -> Non
         0: (2, 1),
         1: (3, 2),
     }
-    words = ("partition", "reassign", "--topic", "placed", "--from-broker", "2", "--execute")
+    words = ("partition", "reassign", "--topic", "placed", "--from-broker", "2", *NO_LIMIT, "--execute")
     assert real.done(*words) == "Reassigned 2 partitions.\n"
     real.wait_for_replicas("placed", {0: {1, 3}, 1: {1, 3}})
     replicas = real.client.topic("placed")[0].replicas
@@ -107,14 +107,16 @@ def test_a_drain_skips_a_cordoned_broker_and_respects_the_limit(real: Real) -> N
     real.client.create("cordoned", assignment=[[1], [1], [2]])
     real.produce("cordoned", 200, partition=2, size=1_000)
     drain = ("partition", "reassign", "--topic", "cordoned", "--from-broker", "1")
-    assert "→ 3" in real.done(*drain)
+    assert "→ 3" in real.done(*drain, *NO_LIMIT)
     real.done("config", "set", "--broker", "3", "cordoned.log.dirs=*")
     try:
         wait_until(
-            lambda: "are cordoned" in real.ktui(*drain).stderr, WITHIN_S, "broker 3 reports the cordon"
+            lambda: "are cordoned" in real.ktui(*drain, *NO_LIMIT).stderr,
+            WITHIN_S,
+            "broker 3 reports the cordon",
         )
         assert "disk limit of 1% leaves no room" in real.refused(2, *drain, "--limit", "1")
-        real.done(*drain, "--limit", "100", "--execute")
+        real.done(*drain, *NO_LIMIT, "--execute")
         real.wait_for_replicas("cordoned", {0: {2}, 1: {2}, 2: {2}})
     finally:
         real.done("config", "delete", "--broker", "3", "cordoned.log.dirs")
