@@ -28,7 +28,12 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.permissions import missing_permissions
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, PlanDraft
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
-from ktui.adapters.changes.shell import format_create_command, format_kafka_command, format_ktui_command
+from ktui.adapters.changes.shell import (
+    format_create_command,
+    format_kafka_command,
+    format_ktui_command,
+    format_rollback_command,
+)
 from ktui.adapters.changes.topics.definition import save_definition
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -264,7 +269,8 @@ class ChangeExecutor:
             raise
         self._on_done(plan.change)
         notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
-        return replace(outcome, saved_to=saved_to, notes=notes)
+        rollback = outcome.rollback_path and format_rollback_command(outcome.rollback_path, self._target)
+        return replace(outcome, saved_to=saved_to, notes=notes, rollback_command=rollback)
 
     async def _enforce_guards(self, plan: ChangePlan, typed: str | None) -> None:
         """Raise if a guard, a missing permission, the confirmation or the final recheck forbids the change.

@@ -127,6 +127,8 @@ class ChangeOutcome:
     notes: tuple[str, ...] = ()
     rollback_path: Path | None = None
     """The file with the replicas from before a reassignment."""
+    rollback_command: str | None = None
+    """The `ktui` command that plans a rollback from that file, on the same cluster."""
 
     @property
     def is_done(self) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Sequence
+from pathlib import Path
 
 from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -32,6 +33,14 @@ def create_topic_args(change: CreateTopic) -> tuple[str, ...]:
 def format_create_command(change: CreateTopic, target: ConnectionConfig) -> str:
     """Return the full `ktui topic create` command for a topic, including the connection options."""
     return format_ktui_command(create_topic_args(change), target)
+
+
+def format_rollback_command(file: Path, target: ConnectionConfig) -> str:
+    """Return the command that plans a reassignment from a rollback file, including the connection options.
+
+    It omits `--execute`, because it has no throttle and the plan warns about that.
+    """
+    return format_ktui_command(("partition", "reassign", "--reassignment-json-file", str(file)), target)
 
 
 def topic_spec_args(change: CreateTopic) -> list[str]:

@@ -206,7 +206,7 @@ def test_a_balance_survives_a_controller_change_and_kafka_rolls_it_back(tmp_path
             run.wait_for(f"Paused: broker {controller[0]} is down")
             real.cluster.inject_fault(FaultAction.RESTART, f"broker-{controller[0]}")
             assert run.process.wait(RUN_S) == 0
-        assert f"ktui partition reassign --reassignment-json-file {rollback_file(real)[0]}" in run.output
+        assert f"--reassignment-json-file {rollback_file(real)[0]} --bootstrap-server " in run.output
         sizes = bytes_on_disk(real, 3)
         assert max(sizes) <= 1.1 * sum(sizes) / 3
         assert (throttles(real), journals(real)) == (earlier, [])

@@ -211,10 +211,8 @@ def report_outcome(outcome: ChangeOutcome, tells: Callable[[str], None] = print_
         print_error(f"note: {safe(note)}")
     for path in outcome.saved_to:
         print_error(f"note: the definition was saved to {safe(str(path))}")
-    if outcome.rollback_path is not None:
-        file = safe(shlex.quote(str(outcome.rollback_path)))
-        # Without --execute, because the command has no throttle and the plan warns about that.
-        print_error(f"note: to plan a rollback, run: ktui partition reassign --reassignment-json-file {file}")
+    if outcome.rollback_command is not None:
+        print_error(f"note: to plan a rollback, run: {safe(outcome.rollback_command)}")
     return ExitCode.DONE if is_success else ExitCode.UNKNOWN
 
 

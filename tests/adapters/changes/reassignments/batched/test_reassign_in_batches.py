@@ -53,6 +53,7 @@ async def test_the_original_replicas_are_saved_before_the_first_change(
     assert read_reassignment_file(path) == dict.fromkeys(MOVES, (1, 2))
     assert (outcome.is_done, outcome.sentence) == (True, "Reassigned 3 partitions.")
     assert outcome.rollback_path == path
+    assert outcome.rollback_command == f"ktui partition reassign --reassignment-json-file {path}"
     assert str(path) in (cluster.state_folder / "audit.jsonl").read_text()
 
 
