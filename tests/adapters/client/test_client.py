@@ -115,6 +115,17 @@ async def test_a_search_follows_a_moved_leader_and_waits_once_for_a_silent_one(c
     assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) <= 1
 
 
+async def test_a_search_does_not_mistake_a_missing_end_offset_for_an_empty_log(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
+    response = {"topics": [{"name": "orders", "partitions": [{"partition_index": 0, "offset": -1}]}]}
+    cluster.handlers[ApiKey.LIST_OFFSETS] = lambda *_: response
+    leaders = await leaders_of(client)
+    assert (await client.search_offsets({"orders": [0]}, 1_000, leaders)).errors == {}
+    search = await client.search_offsets({"orders": [0]}, OffsetSpec.LATEST, leaders)
+    assert "no offset for orders-0" in str(search.errors["orders", 0])
+
+
 async def test_without_retries_a_moved_leader_is_an_error(cluster: FakeCluster, client: KafkaClient) -> None:
     leaders = await leaders_of(client)
     cluster.leaders["orders"][1] = 3

@@ -40,3 +40,8 @@ async def search_offsets(
                     )
                 elif offsets[row] >= 0:
                     search.found[name][indexes[row]] = OffsetAndTimestamp(offsets[row], timestamps[row])
+                elif isinstance(at, OffsetSpec):
+                    # Even an empty partition has both offsets, so a missing one must not pass for an empty log.
+                    search.errors[name, indexes[row]] = ProtocolError(
+                        f"ListOffsets: the response has no offset for {name}-{indexes[row]}"
+                    )
