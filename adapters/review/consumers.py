@@ -19,7 +19,7 @@ from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.jobs import JobKind
 from ktui.adapters.groups.listing import GroupLister
-from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupListing
+from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupDescription, GroupListing
 from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, GroupReport, batches, read_groups
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
 from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
@@ -27,6 +27,7 @@ from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
 _GROUPS: Final = "groups"
 _HIDDEN_REASON: Final = "ACLs may hide some groups; needs Describe on Cluster"
 _UNREPORTED_REASON: Final = "the server does not support authorized operations, so ACLs may hide groups"
+_REBALANCING_REASON: Final = "the group is rebalancing and has no offsets, so its topics are unknown"
 
 
 class GroupSurvey(GroupLister):
@@ -96,12 +97,19 @@ class GroupSurvey(GroupLister):
             for member in description.members:
                 is_unknown = member.assigned is None or description.state in REBALANCING_STATES
                 assigned.update(member.assigned or (), committed if is_unknown else ())
+            if not (assigned or committed) and _awaits_assignment(description):
+                self._unreadable[name] = _REBALANCING_REASON
         for topic in assigned.union(committed):
             if (facts := self._topics.get(topic)) is not None:
                 facts.groups.append(GroupPosition(name, topic in assigned, committed.get(topic, {})))
 
     def _add_fault(self, where: str, reason: str) -> None:
         self._faults[_GROUPS, where] = ReadFailure(_GROUPS, where, reason, time.time())
+
+
+def _awaits_assignment(group: GroupDescription) -> bool:
+    """Return whether the group has consumers and is rebalancing. A coordinator may report no assignments then."""
+    return group.state in REBALANCING_STATES and any(member.assigned is not None for member in group.members)
 
 
 async def read_traffic(

@@ -1,17 +1,22 @@
-"""Consumers that only the brokers' metrics reveal."""
+"""The consumers of topics, from group coordinators and from the brokers' metrics."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.model import Committed, GroupDescription, GroupListing, GroupType, Member
+from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.rates.exact import BrokerCounters
 from ktui.adapters.review import consumers
 from ktui.adapters.review.facts import TopicFacts, Traffic
-from tests.tui.builders import topic
+from tests.tui.builders import small, topic
 
 COUNTERS = BrokerCounters(topic_bytes_in={"read": 50, "unread": 70}, topic_bytes_out={"read": 40})
 
@@ -47,3 +52,43 @@ async def test_zero_bytes_out_needs_the_metrics_of_every_broker(
     faults = await consumers.read_traffic(ConnectionConfig(metrics_urls=urls), [1, 2], topics)
     assert (topics["read"].traffic, topics["unread"].traffic) == (read, unread)
     assert [fault.where for fault in faults] == failed
+
+
+def group(state: str, assigned: Mapping[str, tuple[int, ...]] | None) -> GroupDescription:
+    return GroupDescription("billing", state, (Member("member", None, "client", "host", assigned),), "range")
+
+
+@pytest.mark.parametrize(
+    ("report", "has_members", "is_complete"),
+    [
+        pytest.param(GroupReport(group("Stable", {"orders": (0,)}), {}), [True], True, id="no commits"),
+        pytest.param(GroupReport(group("Stable", {}), {("orders", 0): Committed(1)}), [False], True, id="moved on"),
+        pytest.param(
+            GroupReport(group("PreparingRebalance", {}), {("orders", 0): Committed(1)}), [True], True, id="rebalancing"
+        ),
+        pytest.param(GroupReport(group("PreparingRebalance", {}), {}), [], False, id="rebalancing, no commits"),
+        pytest.param(GroupReport(group("PreparingRebalance", None), {}), [], True, id="Connect workers"),
+        pytest.param(GroupReport(group("Stable", {}), None, "loading"), [], False, id="failed OffsetFetch"),
+        pytest.param(GroupReport(None, {}, "loading"), [], False, id="failed description"),
+    ],
+)  # fmt: skip
+async def test_a_group_whose_topics_are_unknown_is_a_fault(
+    monkeypatch: pytest.MonkeyPatch, report: GroupReport, has_members: list[bool], is_complete: bool
+) -> None:
+    async def list_all(_: object) -> dict[str, GroupListing]:
+        return {"billing": GroupListing("billing", 1, GroupType.CLASSIC, "consumer", None)}
+
+    async def read_groups(*_: object, **__: object) -> dict[str, GroupReport]:
+        return {"billing": report}
+
+    async def describe_cluster(*_: object, **__: object) -> object:
+        return SimpleNamespace(operations={AclOperation.DESCRIBE})
+
+    monkeypatch.setattr(consumers.GroupSurvey, "list_all", list_all)
+    monkeypatch.setattr(consumers, "read_groups", read_groups)
+    monkeypatch.setattr(consumers, "describe_cluster", describe_cluster)
+    facts = TopicFacts(topic("orders"))
+    survey = consumers.GroupSurvey(Mock(), small(), {"orders": facts}, timeout_s=1.0)
+    await survey.run()
+    assert [position.has_members for position in facts.groups] == has_members
+    assert (not survey.faults) is is_complete
