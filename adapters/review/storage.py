@@ -28,7 +28,7 @@ _INCOMPLETE_CONFIGS: Final = "the server does not report the topic's retention a
 
 
 async def read_sizes(client: KafkaClient, brokers: Sequence[int]) -> tuple[DiskSizes, list[ReadFailure]]:
-    """Return the current size of every replica on these brokers, and a failure for each broker that reports none."""
+    """Return the current size of every replica on these brokers, and a failure for each broker that omits some."""
     responses: dict[int, LogDirs] = {}
     faults: list[ReadFailure] = []
 
@@ -36,7 +36,11 @@ async def read_sizes(client: KafkaClient, brokers: Sequence[int]) -> tuple[DiskS
         try:
             responses[broker] = await client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
         except AdapterError as error:
-            faults.append(ReadFailure("log dirs", f"broker {broker}", str(error), time.time()))
+            reason = str(error)
+        else:
+            reason = ", ".join(f"{d.path}: {d.error}" for d in responses[broker].directories if d.error)
+        if reason:
+            faults.append(ReadFailure("log dirs", f"broker {broker}", reason, time.time()))
 
     await asyncio.gather(*map(read_broker, brokers))
     sizes = DiskSizes(
