@@ -11,6 +11,7 @@ from ktui.frozen import frozen
 if TYPE_CHECKING:
     from ktui.adapters.client.types import OffsetAndTimestamp
     from ktui.adapters.cluster.model import ReadFailure
+    from ktui.adapters.cluster.topics import Topic
     from ktui.adapters.records.key_stats.model import KeyStats
     from ktui.adapters.review.log_config import LogConfig
     from ktui.adapters.transactions.model import PartitionTransaction
@@ -218,6 +219,11 @@ class TopicReview:
     @property
     def is_complete(self) -> bool:
         return not (self.faults or self.unknown)
+
+    def predates(self, topic: Topic) -> bool:
+        """Return whether the topic has been deleted and created again since the review, so no finding applies."""
+        reviewed = self.end_offsets.get(topic.name)
+        return bool(reviewed and reviewed.topic_id and topic.id and reviewed.topic_id != topic.id)
 
 
 def reclaimable_bytes(findings: Iterable[Finding]) -> int | None:

@@ -59,6 +59,13 @@ async def reach(console: Console, part: str) -> None:
     await console.until(lambda: part in console.header)
 
 
+async def test_a_replay_has_no_topic_review(path: Path) -> None:
+    async with replay(path) as console:
+        await console.command("review")
+        await console.until(lambda: "Not available in a replay." in console.text)
+        assert "Reviewing" not in console.text
+
+
 async def test_the_header_has_the_time_and_the_state_of_the_replay(path: Path) -> None:
     async with replay(path) as console:
         await reach(console, "REPLAY 22:13:20Z PAUSED")

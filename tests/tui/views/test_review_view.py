@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, replace
 from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
@@ -15,6 +16,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.review.log_config import parse_log_config
 from ktui.adapters.review.model import (
     DAY_MS,
+    EndOffsets,
     Finding,
     FindingKind,
     Footprint,
@@ -26,7 +28,7 @@ from ktui.adapters.review.model import (
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.views.review import view
 from tests.adapters.review.simulated import DEFAULT_CONFIGS, review_of
-from tests.tui.builders import GIB, small
+from tests.tui.builders import GIB, small, topic
 from tests.tui.harness import Console, console
 
 CLUSTER = SimpleNamespace(pool=None, target=ConnectionConfig(), pictures=SimpleNamespace(snapshot=small))
@@ -76,8 +78,10 @@ def reviewer(monkeypatch: pytest.MonkeyPatch) -> Reviewer:
 
 
 @asynccontextmanager
-async def opened(command: str = "review", awaited: str = "Evidence") -> AsyncIterator[Console]:
-    async with console(small(), cluster=CLUSTER) as ui:
+async def opened(
+    command: str = "review", awaited: str = "Evidence", **settings: Any
+) -> AsyncIterator[Console]:
+    async with console(small(), cluster=CLUSTER, **settings) as ui:
         await ui.command(command)
         await ui.pass_time(1)
         await ui.until(lambda: awaited in ui.text)
@@ -135,3 +139,21 @@ async def test_enter_opens_the_topic() -> None:
     async with opened() as ui:
         await ui.press("enter")
         await ui.until(lambda: ui.app.pages.view.places[-1] == Location("topic", "payments"))
+
+
+async def test_a_recreated_topic_does_not_inherit_a_finding(reviewer: Reviewer) -> None:
+    ids = {"payments": b"an earlier topic", "orders": topic("orders").id}
+    reviewer.review = replace(REVIEW, end_offsets={name: EndOffsets(ids[name], 5, None) for name in ids})
+    async with opened() as ui:
+        assert "2 findings" in ui.text
+        assert "payments" not in ui.text
+
+
+@pytest.mark.usefixtures("reviewer")
+async def test_a_read_only_console_reviews_but_offers_no_change() -> None:
+    async with opened(is_read_only=True) as ui:
+        assert "3 findings" in ui.text
+        assert "delete" not in ui.keys
+        await ui.press("space", "ctrl+d")
+        await ui.until(lambda: "This console is read-only." in ui.text)
+        assert len(ui.app.screen_stack) == 1

@@ -132,7 +132,7 @@ class ReviewView(DetailedTableView):
         built: list[Row] = []
         pace = StepTimer()
         for finding in (*review.findings, *review.unknown):
-            if topics.get(finding.topic) is not None:
+            if (topic := topics.get(finding.topic)) is not None and not review.predates(topic):
                 listed[rows.row_key(finding)] = finding
                 built.append(rows.finding_row(finding, explain(finding, review)))
             if pace.is_over():
