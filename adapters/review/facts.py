@@ -111,7 +111,7 @@ class TopicFacts:
     def footprint(self, sizes: DiskSizes, indexes: Iterable[int] | None = None) -> Footprint:
         """Return the size of all replicas of these partitions, or of the whole topic."""
         name, replicas, by_broker = self.name, column(self.topic.table, Column.REPLICAS), sizes.replicas
-        by_partition, is_complete = {}, True
+        by_partition, is_complete = {}, len(replicas) > 0
         for index in range(len(replicas)) if indexes is None else indexes:
             brokers, total = lookup_replicas(replicas[index]), 0
             is_complete = is_complete and bool(brokers)

@@ -93,7 +93,8 @@ class OffsetReader:
 
         def looks_quiet(facts: TopicFacts) -> Iterable[int]:
             has_expired = not facts.overdue.keys() <= facts.unexpired.keys()
-            return _all_partitions(facts) if has_expired or unused.is_idle(facts, cluster) else ()
+            is_quiet = has_expired or unused.is_idle(facts, cluster) or not (facts.starts or facts.is_managed)
+            return _all_partitions(facts) if is_quiet else ()
 
         for facts, found in await self.search(OffsetSpec.LATEST, looks_quiet):
             facts.has_grown |= any(end.offset > facts.ends.get(index, 0) for index, end in found.items())

@@ -103,7 +103,8 @@ def _unused(finding: Finding, usage: Usage, config: LogConfig, review: TopicRevi
     if finding.kind in (FindingKind.NO_CONSUMER_SEEN, FindingKind.ABANDONED_GROUP):
         fix = "Ask its producers' owners who reads it. If nobody does, stop them or shorten its retention."
         return Explanation(summary, evidence, fix, ("topic", "producers", name), caveat)
-    if is_consumed or config.is_compacted or usage.is_dead_letter:
+    # Offsets that have not expired show a recent reader, such as a batch job that is partway through old records.
+    if is_consumed or usage.abandoned_groups or config.is_compacted or usage.is_dead_letter:
         fix = "Ask its owners whether the records are still needed, and delete the topic if they are not."
         return Explanation(summary, evidence, fix, caveat=caveat)
     fix = f"If its owners agree, delete it to free {counted(usage.replicas, 'replica')}."
@@ -169,17 +170,20 @@ def _future(finding: Finding, future: FutureRecords, config: LogConfig, now_ms: 
     if others:
         evidence += f" Other partitions with such records: {first_few(others, _MAX_NAMES)}."
     prevention = f" and set {TIMESTAMP_LIMIT}={HOUR_MS}" if config.has_timestamp_limit else ""
-    remedy = "Delete the records up to the end of that segment"
+    remedy = "Delete the records up to the end of that segment, even if they have not expired"
     command: tuple[str, ...] = ()
     if config.retention_bytes is None and not config.is_tiered and future.largest_partition_bytes is not None:
         limit = max(future.largest_partition_bytes, config.segment_bytes)
-        remedy = "Set retention.bytes until that segment is gone, or delete records"
+        remedy = (
+            "Set retention.bytes until that segment is gone, and then remove it. It applies to every partition, "
+            "and also deletes records that have not expired"
+        )
         command = _set_config(finding, "retention.bytes", limit)
     where = "a deleted record" if finding.offset is None else f"offset {finding.offset}"
     return Explanation(
         f"{where} of partition {finding.partition} is {age((at_ms - now_ms) / 1000)} ahead",
         evidence,
-        f"{remedy}. Then fix the producer's timestamps{prevention}.",
+        f"{remedy}. Fix the producer's timestamps{prevention}.",
         command,
         "Later records may have future timestamps too.",
         "retention.bytes",
@@ -200,7 +204,10 @@ def _expired(finding: Finding, expired: ExpiredRecords, config: LogConfig, now_m
             summary,
             f"{evidence} No future timestamp was found, so retention seems to have stopped on {brokers}.",
             f"Look for retention or disk errors in the log of {brokers}. A restart may resume retention.",
-            caveat="Records that were written with old timestamps in the last few minutes look the same.",
+            caveat=(
+                "Retention also looks stopped for a while after retention.ms or segment.ms is lowered, or after "
+                "records are written with old timestamps."
+            ),
         )
     evidence += " A segment is deleted only when its newest record has expired."
     segment_ms = max(config.retention_ms or 0, _MIN_SEGMENT_MS)

@@ -7,14 +7,15 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.client.types import OffsetSpec
-from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec
+from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.shell_words import join_ktui_args
-from ktui.adapters.review.facts import GroupPosition, Traffic
+from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
 from ktui.adapters.review.model import DAY_MS, HOUR_MS, MINUTE_MS, FindingKind, reclaimable_bytes
 from ktui.tui.text.topic_review import explain
 from tests.adapters.review.simulated import NOW_MS, Log, Simulated, review_of
-from tests.tui.builders import GIB
+from tests.tui.builders import GIB, topic
 
 MIB: Final = 1 << 20
 FRESH: Final = [MINUTE_MS] * 10
@@ -77,6 +78,7 @@ WASTEFUL: Final = {
     "idle": (Simulated([Log(OLD)], FOREVER, ()), "idle", "topic delete orders"),
     "large idle table": (Simulated([Log(OLD, sizes=GIB)], COMPACTED, ()), "idle", None),
     "large and idle, with a consumer": (Simulated([Log(OLD, sizes=GIB)], FOREVER), "idle", None),
+    "idle, with a job partway through": (Simulated([Log(OLD)], FOREVER, stopped(3)), "idle", None),
     "unread": (Simulated([Log(FRESH)], groups=()), "no-consumer-seen", "topic producers orders"),
     "only browsed": (
         Simulated([Log(FRESH)], groups=(), traffic=Traffic(1_000, 5)), "no-consumer-seen", "topic producers orders",
@@ -136,6 +138,12 @@ async def test_a_wasteful_topic_has_one_finding_and_its_command(case: str) -> No
     assert "No consumer seen" not in explanation.evidence or explanation.caveat
 
 
+async def test_the_fix_for_a_future_record_says_what_it_deletes() -> None:
+    for case in ("future", "future in tiered storage"):
+        (finding,) = await WASTEFUL[case][0].findings()
+        assert "have not expired" in explain(finding, review_of(finding)).fix
+
+
 def test_every_kind_has_a_case() -> None:
     assert {kind for _, kind, _ in WASTEFUL.values()} == set(FindingKind) - {FindingKind.COMPACTION_BLOCKED}
 
@@ -158,6 +166,21 @@ async def test_a_replica_without_a_size_makes_the_bytes_unknown() -> None:
 
 async def test_a_visible_consumer_settles_a_topic_although_other_groups_are_hidden() -> None:
     assert await replace(HEALTHY["busy"], groups_gap="denied").findings() == []
+
+
+@pytest.mark.parametrize("start", [0, 5])
+async def test_an_empty_topic_that_is_written_during_the_review_is_not_unused(start: int) -> None:
+    class WrittenLater(Log):
+        def search(self, at: int) -> OffsetAndTimestamp | AdapterError:
+            result = super().search(at)
+            self.ages_ms = FRESH
+            return result
+
+    assert await Simulated([WrittenLater(start=start)], groups=()).findings() == []
+
+
+def test_a_topic_without_loaded_partitions_has_no_size() -> None:
+    assert TopicFacts(topic("orders", 0)).footprint(DiskSizes()).bytes is None
 
 
 async def test_a_busy_topic_gets_no_search_for_old_records() -> None:
