@@ -36,6 +36,12 @@ _PLAIN: Final = struct.Struct(">iq")
 """A partition's index and offset. From version 5 on, a leader epoch follows."""
 _WITH_EPOCH: Final = struct.Struct(">iqi")
 _UNKNOWN: Final = -1
+_ABSENT_TOPIC: Final = (
+    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    ErrorCode.UNKNOWN_TOPIC_ID,
+    ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+)
+"""The errors for a topic that was deleted or is hidden."""
 
 _Topics = list[Mapping[str, object]]
 
@@ -152,9 +158,9 @@ async def fetch_share_offsets(
     response = await exchange(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, request)
     found: dict[str, CommittedOffsets | RequestError] = {}
     for group in response.groups:
-        if group.error_code:
+        if (failed := group if group.error_code else _failed_partition(group)) is not None:
             needs = f"Describe on group {group.group_id}"
-            found[group.group_id] = error_for_code(group.error_code, group.error_message, needs=needs)
+            found[group.group_id] = error_for_code(failed.error_code, failed.error_message, needs=needs)
         else:
             found[group.group_id] = {
                 (str(topic.topic_name), part.partition_index): Committed(
@@ -165,6 +171,15 @@ async def fetch_share_offsets(
                 if not part.error_code and part.start_offset >= 0
             }
     return found
+
+
+def _failed_partition(group: Any) -> Any:
+    """Return the first partition entry of a share group whose offset could not be read, or None.
+
+    Share coordinators fail per partition. Omitting such a partition would understate the group's lag.
+    """
+    parts = (part for topic in group.topics for part in topic.partitions)
+    return next((part for part in parts if part.error_code and part.error_code not in _ABSENT_TOPIC), None)
 
 
 def _reported_lag(part: Any) -> int | None:

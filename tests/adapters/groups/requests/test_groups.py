@@ -278,3 +278,11 @@ async def test_start_offsets_of_share_groups(version: int, lag: int, told_lag: i
     told = await fetch_share_offsets(scripted(SHARE_OFFSETS, version, {"groups": groups}), ["s", "no"])
     assert told["s"] == {("t", 1): Committed(12, told_lag)}
     assert isinstance(told["no"], AuthorizationError)
+
+
+@pytest.mark.parametrize(("code", "is_error"), [(15, True), (3, False), (29, False)])
+async def test_a_failed_share_coordinator_makes_the_offsets_unknown(code: int, is_error: bool) -> None:
+    parts = [{"partition_index": 0, "start_offset": -1, "error_code": code}]
+    groups = [{"group_id": "s", "topics": [{"topic_name": "t", "partitions": parts}]}]
+    offsets = await fetch_share_offsets(scripted(SHARE_OFFSETS, 0, {"groups": groups}), ["s"])
+    assert isinstance(offsets["s"], RequestError) == is_error
