@@ -87,7 +87,7 @@ def balance_notes(layout: ClusterLayout, goal: BalanceGoal) -> Iterator[str]:
             staying[entry.state.value] += 1
         elif not entry.size:
             staying["of unknown size" if entry.size is None else "empty"] += 1
-    if staying:
+    if staying.keys() - {"empty"}:  # Moving an empty partition frees nothing, so that alone needs no warning.
         reasons = ", ".join(f"{count:,} {reason}" for reason, count in sorted(staying.items()))
         yield f"The plan leaves out {count_partitions(staying.total())}: {reasons}."
     if staying["empty"] > len(layout.partitions) / 2:

@@ -211,6 +211,10 @@ def test_hidden_data_and_running_reassignments_count() -> None:
     assert (receiving.before_bytes, receiving.peak_bytes, receiving.after_bytes) == (0, 50, 50)
 
 
+def test_a_few_empty_partitions_need_no_note() -> None:
+    assert plan_balance(parse("10@1 10@1 0@1", 2), EVEN).notes == ()
+
+
 def test_empty_partitions_stay() -> None:
     plan = plan_balance(parse("0@1 0@1 0@1", 2), EVEN)
     assert (plan.moves, plan.reachable) == ((), True)
