@@ -86,7 +86,7 @@ def explain(finding: Finding, review: TopicReview) -> Explanation:
 
 def describe_totals(review: TopicReview, findings: tuple[Finding, ...]) -> str:
     """Count these findings of a review, and say how much their fixes can free."""
-    text = f"{counted(len(findings), 'finding')} in {counted(review.topic_count, 'topic')}"
+    text = f"{counted(review.topic_count, 'topic')} reviewed, {counted(len(findings), 'finding')}"
     total = reclaimable_bytes(findings)
     if total is None:
         return f"{text}, some sizes unknown"
@@ -101,7 +101,10 @@ def _unused(finding: Finding, usage: Usage, config: LogConfig, review: TopicRevi
     caveat = None if is_consumed else NO_CONSUMER_CAVEAT
     name = Positional(finding.topic)
     if finding.kind in (FindingKind.NO_CONSUMER_SEEN, FindingKind.ABANDONED_GROUP):
-        fix = "Ask its producers' owners who reads it. If nobody does, stop them or shorten its retention."
+        fix = (
+            "Find out from the producers' owners who consumes it. If nobody does, "
+            "stop the producers or shorten the retention."
+        )
         return Explanation(summary, evidence, fix, ("topic", "producers", name), caveat)
     # Offsets that have not expired show a recent reader, such as a batch job that is partway through old records.
     if is_consumed or usage.abandoned_groups or config.is_compacted or usage.is_dead_letter:
@@ -133,7 +136,7 @@ def _describe_writes(
             else _since(usage.last_write_ms, review.reviewed_at_ms)
         )
         return f"no writes for {last}", f"Its newest record is {last} old, by the producer's timestamp."
-    summary = "written, but no consumer seen"
+    summary = "no consumer seen, but still written"
     if kind is FindingKind.ABANDONED_GROUP:
         summary = f"written, but group {first_few(usage.abandoned_groups, 1)} stopped reading"
     return summary, f"It has records from the last {idle}."

@@ -91,7 +91,7 @@ async def opened(
 @pytest.mark.usefixtures("reviewer")
 async def test_the_findings_come_with_totals_evidence_and_a_fix() -> None:
     async with opened("unused") as ui:
-        assert "3 findings in 4 topics, up to 11 GiB to free  1 unknown" in ui.text
+        assert "4 topics reviewed, 3 findings, up to 11 GiB to free  1 unknown" in ui.text
         assert "ktui topic delete payments" in ui.line_with("Command")
         assert "are not visible" in ui.line_with("Caveat")
         assert ui.line_with("invoices").split()[:3] == ["invoices", "?", "unknown"]
@@ -131,7 +131,7 @@ async def test_each_marked_topic_goes_to_a_change_once() -> None:
 async def test_a_deleted_topic_leaves_the_list_and_the_total() -> None:
     async with opened() as ui:
         await ui.give(replace(small(), topics=TopicMap.of(t for t in small().topics if t.name != "payments")))
-        await ui.until(lambda: "2 findings in 4 topics, up to 2.0 GiB to free" in ui.text)
+        await ui.until(lambda: "4 topics reviewed, 2 findings, up to 2.0 GiB to free" in ui.text)
 
 
 @pytest.mark.usefixtures("reviewer")
