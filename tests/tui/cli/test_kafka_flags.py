@@ -95,7 +95,9 @@ def test_hints_are_shown_and_name_real_options_that_lift_no_guard(path: str) -> 
         assert hint in usage_error(f"{path} {flag} x")
         assert GUARD_OPTIONS.isdisjoint(re.findall(r"--[a-z-]+", hint))
         other = next((name for name in COMMANDS if re.search(rf"'ktui {name}\b", hint)), path)
-        assert set(re.findall(r"--[a-z-]+", hint)) <= flags_of(other)
+        about_this, _, about_other = hint.partition(f"'ktui {other}")
+        assert set(re.findall(r"--[a-z-]+", about_this)) <= flags_of(path)
+        assert set(re.findall(r"--[a-z-]+", about_other)) <= flags_of(other)
 
 
 @pytest.mark.parametrize("path", COMMANDS)
