@@ -86,7 +86,8 @@ def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
         view = watcher.wait_for(
             "one of them is lost",
             lambda view: (
-                [*map(row, view.counted_problems)] == [wrong] and "under-replicated:also-there" in view.by_key
+                [*map(row, view.counted_problems)] == [wrong]
+                and view.by_key.keys() >= {"partitions-offline:there", "under-replicated:also-there"}
             ),
         )
         (lost,) = view.counted_problems
