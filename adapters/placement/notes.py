@@ -39,7 +39,9 @@ def broker_notes(brokers: Sequence[BrokerLayout], limit: float) -> Iterator[str]
     """Yield the notes about brokers that cannot receive replicas, or whose disks are not fully known."""
     up = [broker for broker in brokers if broker.is_up]
     usable = [broker for broker in up if is_measured(broker) and not is_closed(broker)]
-    yield from _note("No replicas go to {}: not up.", (broker for broker in brokers if not broker.is_up))
+    yield from _note(
+        "No replicas go to {}: down or fenced.", (broker for broker in brokers if not broker.is_up)
+    )
     yield from _note(
         "No replicas go to {}: all log directories are cordoned or offline.", filter(is_closed, up)
     )

@@ -133,7 +133,7 @@ def describe_sample(stats: KeyStats) -> str:
             f"{'the busiest ' if stats.skipped_partitions else ''}{stats.partitions_read:,} of {partitions}"
         )
     limit = "" if stats.stopped_by is None else f", cut short by the {stats.stopped_by} limit"
-    read = f"{counted(stats.records_read, 'record')} ({size_with_unit(stats.bytes_read)})"
+    read = f"{counted(stats.records_read, 'record')} ({size_with_unit(stats.bytes_read)} fetched)"
     text = f"{read} from {period}, in {partitions}{limit}"
     if stats.coverage is not None and stats.coverage < MIN_COVERAGE:
         text += f". The sample represents only {format_share(stats.coverage)} of the records, so keys can be missing"

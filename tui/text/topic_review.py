@@ -125,9 +125,7 @@ def _describe_writes(
         if config.retention_ms is None:
             return "all records are deleted", "All its records have been deleted."
         retention = duration_ms(config.retention_ms)
-        cause = (
-            f"It has had no writes for its retention of {retention}, unless the records were deleted by hand."
-        )
+        cause = f"Either nothing was written for {retention} (its retention), or the records were deleted manually."
         return "all records are deleted", f"It is empty. {cause}"
     if kind is FindingKind.IDLE:
         last = (
