@@ -269,7 +269,8 @@ class ChangeExecutor:
             raise
         self._on_done(plan.change)
         notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
-        rollback = outcome.rollback_path and format_rollback_command(outcome.rollback_path, self._target)
+        file = outcome.rollback_path
+        rollback = None if file is None else format_rollback_command(file, self._target)
         return replace(outcome, saved_to=saved_to, notes=notes, rollback_command=rollback)
 
     async def _enforce_guards(self, plan: ChangePlan, typed: str | None) -> None:
