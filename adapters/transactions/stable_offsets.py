@@ -6,10 +6,12 @@ This needs only Describe on the topics, and works on every Kafka version.
 from __future__ import annotations
 
 import asyncio
+from array import array
 from bisect import bisect_right
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import compress, count
+from itertools import compress, count, pairwise
 from operator import itemgetter, lt
 from typing import Final, NamedTuple
 
@@ -61,26 +63,57 @@ class OffsetScan:
         return self.unread.overlaps(previous.unread, ignoring=expected)
 
 
+class _RawResponse(NamedTuple):
+    """An undecoded ListOffsets response."""
+
+    version: int
+    data: bytes
+
+
+class _LedPartitions:
+    """The partitions of one leader by topic, in flat arrays that are much smaller than a tuple per topic."""
+
+    def __init__(self) -> None:
+        self._names: list[str] = []
+        self._indexes = array("i")
+        self._bounds = array("I", [0])
+
+    @property
+    def partition_count(self) -> int:
+        return len(self._indexes)
+
+    def add(self, name: str, indexes: Sequence[int]) -> None:
+        """Add the partitions of one topic."""
+        self._names.append(name)
+        self._indexes.extend(indexes)
+        self._bounds.append(len(self._indexes))
+
+    def __iter__(self) -> Iterator[wire.OffsetsEntry]:
+        for name, (first, end) in zip(self._names, pairwise(self._bounds), strict=True):
+            yield name, self._indexes[first:end]
+
+
 async def scan_offsets(pool: LinkPool, topics: Iterable[Topic], *, timeout_s: float) -> OffsetScan:
     """Compare the last stable offset of every partition of these topics with its high watermark.
 
     Each leader gets exactly two requests, however many partitions it leads, and none is retried.
     """
-    scan = OffsetScan()
+    scan, decoding = OffsetScan(), asyncio.Lock()
 
-    async def scan_leader(leader: int, led: Sequence[wire.OffsetsEntry]) -> None:
+    async def scan_leader(leader: int, led: _LedPartitions) -> None:
         try:
             link = pool.link(leader, Lane.OFFSETS, timeout_s=timeout_s)
             # In the other order, records that are written in between would look like an open transaction.
             ends = await _list_offsets(link, led, read_committed=False)
             stable = await _list_offsets(link, led, read_committed=True)
+            # A decoded response is several times larger than a raw one, so only one leader's are kept at a time.
+            async with decoding:
+                await run_steps(_compare(scan, led, await _decode(ends), await _decode(stable)))
         except AdapterError as error:
             reason = (
                 _UNSUPPORTED_REASON if isinstance(error, NotSupportedError) else f"broker {leader}: {error}"
             )
             await run_steps(_mark_unread(scan, led, reason))
-        else:
-            await run_steps(_compare(scan, led, ends, stable))
 
     leaders = await run_steps(_group_by_leader(scan, topics))
     await asyncio.gather(*(scan_leader(leader, led) for leader, led in leaders.items()))
@@ -112,14 +145,14 @@ async def follow_leaders(client: KafkaClient, scan: OffsetScan) -> None:
     scan.unread.update(retried.unread)
 
 
-def _group_by_leader(scan: OffsetScan, topics: Iterable[Topic]) -> Steps[dict[int, list[wire.OffsetsEntry]]]:
+def _group_by_leader(scan: OffsetScan, topics: Iterable[Topic]) -> Steps[Mapping[int, _LedPartitions]]:
     """Group the partitions by leader, and record those without one as unread."""
-    leaders: dict[int, list[wire.OffsetsEntry]] = {}
+    leaders = defaultdict[int, _LedPartitions](_LedPartitions)
     pace = StepTimer()
     for topic in topics:
         online = 0
         for leader, indexes in partitions_by_leader(topic.table):
-            leaders.setdefault(leader, []).append((topic.name, indexes))
+            leaders[leader].add(topic.name, indexes)
             online += len(indexes)
         if online < topic.partition_count:
             offline = [index for index, leader in enumerate(column(topic.table, Column.LEADER)) if leader < 0]
@@ -130,7 +163,7 @@ def _group_by_leader(scan: OffsetScan, topics: Iterable[Topic]) -> Steps[dict[in
     return leaders
 
 
-def _mark_unread(scan: OffsetScan, led: Sequence[wire.OffsetsEntry], reason: str) -> Steps[None]:
+def _mark_unread(scan: OffsetScan, led: _LedPartitions, reason: str) -> Steps[None]:
     """Record all partitions of one leader as unread."""
     for chunk in step_chunks(led):
         for name, indexes in chunk:
@@ -138,20 +171,22 @@ def _mark_unread(scan: OffsetScan, led: Sequence[wire.OffsetsEntry], reason: str
         yield
 
 
-async def _list_offsets(link: Link, led: Sequence[wire.OffsetsEntry], *, read_committed: bool) -> EndOffsets:
-    """Send one ListOffsets request for the latest offsets, and decode its response incrementally."""
+async def _list_offsets(link: Link, led: _LedPartitions, *, read_committed: bool) -> _RawResponse:
+    """Send one ListOffsets request for the latest offsets."""
     version = wire.version_for((await link.versions()).get(wire.API_KEY))
     body = wire.encode(version, led, read_committed=read_committed)
     is_flexible = wire.offsets_format(version).is_flexible
-    data = await link.request(wire.API_KEY, version, body, is_flexible=is_flexible)
-    return (await run_steps(decode(version, data))).answer
+    return _RawResponse(version, await link.request(wire.API_KEY, version, body, is_flexible=is_flexible))
 
 
-def _compare(
-    scan: OffsetScan, led: Sequence[wire.OffsetsEntry], ends: EndOffsets, stable: EndOffsets
-) -> Steps[None]:
+async def _decode(response: _RawResponse) -> EndOffsets:
+    """Decode a ListOffsets response incrementally. Raises ProtocolError."""
+    return (await run_steps(decode(response.version, response.data))).answer
+
+
+def _compare(scan: OffsetScan, led: _LedPartitions, ends: EndOffsets, stable: EndOffsets) -> Steps[None]:
     """Add one leader's held and unread partitions to the scan. The two responses may differ in their order."""
-    if _are_aligned(ends.rows, stable.rows, sum(len(indexes) for _, indexes in led)):
+    if _are_aligned(ends.rows, stable.rows, led.partition_count):
         topics = ends.rows.topics
         for rows in step_chunks(compress(count(), map(lt, stable.offsets, ends.offsets))):
             for row in rows:
