@@ -14,7 +14,7 @@ from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ThrottledError
-from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
+from ktui.adapters.client.reader import OffsetOutOfRangeError
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topics import Topic
@@ -25,6 +25,12 @@ from ktui.adapters.common.errors import (
     ConnectionLostError,
     NoResponseError,
     ProtocolError,
+)
+from ktui.adapters.records.key_stats.metered_reader import (
+    MAX_FETCH_BYTES,
+    MIN_FETCH_BYTES,
+    MeteredReader,
+    OutOfBytesError,
 )
 from ktui.adapters.records.key_stats.model import KeyStats, SampleLimit, SampleLimits
 from ktui.adapters.records.key_stats.skew import with_skew
@@ -39,8 +45,6 @@ Progress = Callable[[int, int], None]
 DEFAULT_LIMITS: Final = SampleLimits()
 TIMEOUTS_PER_SAMPLE: Final = 4
 """The time limit as a multiple of a request's timeout, so that a hung broker leaves time for the others."""
-_MIN_FETCH_BYTES: Final = 1 << 15
-_MAX_FETCH_BYTES: Final = 1 << 20
 _RECORDS_PER_STEP: Final = 2_000
 _CONFIGS: Final = ("cleanup.policy", "max.message.bytes")
 _LEADER_ERRORS: Final = (ThrottledError, AuthorizationError, ConnectError, ConnectionLostError)
@@ -61,7 +65,7 @@ async def sample_keys(
     that fail are listed in the result. Raises AdapterError if failures leave nothing to report.
     """
     client = KafkaClient(pool, timeout_s=limits.seconds / TIMEOUTS_PER_SAMPLE)
-    reader = _MeteredReader(client, topic, limits.bytes)
+    reader = MeteredReader(client, topic, limits.bytes)
     deadline = asyncio.get_running_loop().time() + limits.seconds
     try:
         async with asyncio.timeout_at(deadline):
@@ -102,48 +106,12 @@ async def _read_configs(client: KafkaClient, name: str) -> Mapping[str, str]:
     return {}
 
 
-class _OutOfBytesError(Exception):
-    """Raised instead of fetching more than a stretch or the whole sample may."""
-
-
-class _MeteredReader(PartitionReader):
-    """A reader of committed records that measures the batches it fetches, and enforces the byte limits."""
-
-    def __init__(self, client: KafkaClient, topic: Topic | TopicDescription, max_bytes: int) -> None:
-        super().__init__(client, topic, read_committed=True)
-        self.allowances: dict[int, int] = {}
-        """The bytes that the current stretch of each partition may still fetch."""
-        self.bytes_read = 0
-        self.largest_batch = 0
-        self._max_bytes = max_bytes
-        self._offsets_fetched = 0
-
-    def fetch_size(self, offsets: int) -> int:
-        """Estimate the bytes that hold this many offsets, given that the first batch may begin before them."""
-        expected = offsets * self.bytes_read // max(1, self._offsets_fetched) + self.largest_batch
-        return min(_MAX_FETCH_BYTES, max(_MIN_FETCH_BYTES, expected))
-
-    async def fetch(self, partition: int, offset: int, max_bytes: int) -> RecordSet:
-        """Fetch from one partition. Raises AdapterError, or _OutOfBytesError if a byte limit has been reached."""
-        allowed = min(self.allowances[partition], self._max_bytes - self.bytes_read)
-        if allowed <= 0:
-            raise _OutOfBytesError
-        fetched = await super().fetch(partition, offset, min(max_bytes, allowed))
-        self.allowances[partition] -= len(fetched.data)
-        self.bytes_read += len(fetched.data)
-        for batch in fetched.batches:
-            self._offsets_fetched += batch.last_offset - batch.base_offset + 1
-            if not batch.is_control:
-                self.largest_batch = max(self.largest_batch, batch.end - batch.start)
-        return fetched
-
-
 class _Sample:
     """One pass over the planned stretches. Each leader is read at its own pace, with one fetch at a time."""
 
     def __init__(
         self,
-        reader: _MeteredReader,
+        reader: MeteredReader,
         window: WriteWindow,
         stretches: Sequence[Stretch],
         limits: SampleLimits,
@@ -181,7 +149,7 @@ class _Sample:
                 continue
             try:
                 await self._read_stretch(stretch)
-            except _OutOfBytesError:
+            except OutOfBytesError:
                 self._stopped_by = SampleLimit.BYTES
             except OffsetOutOfRangeError as error:
                 # Retention has deleted the oldest stretch in the meantime.
@@ -198,9 +166,9 @@ class _Sample:
         """Count the records of one stretch, within its share of the bytes that are left."""
         reader, (partition, offsets) = self._reader, stretch
         bytes_left = self._limits.bytes - reader.bytes_read
-        reader.allowances[partition] = max(_MIN_FETCH_BYTES, bytes_left * len(offsets) // self._unstarted)
+        reader.begin(stretch, max(MIN_FETCH_BYTES, bytes_left * len(offsets) // self._unstarted))
         self._unstarted -= len(offsets)
-        stream = RecordStream(reader, partition, offsets, fetch_bytes=reader.fetch_size(len(offsets)))
+        stream = RecordStream(reader, partition, offsets, fetch_bytes=MAX_FETCH_BYTES)
         while not stream.is_done:
             start = stream.position
             records = await stream.read(_RECORDS_PER_STEP)

@@ -13,6 +13,7 @@ from typing import Any, Final
 
 import pytest
 
+from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.adapters.records.key_stats.model import KeyStats, Percentiles, SampleLimit, SampleLimits, SkewCause
@@ -156,6 +157,37 @@ def test_a_key_with_large_records_keeps_its_share_at_the_byte_limit(
     assert stats.keys[0].share == pytest.approx(0.5, abs=0.02)
     assert stats.value_sizes is not None
     assert stats.value_sizes.p95 == 5_000
+
+
+def record_responses(cluster: LogCluster, monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
+    """Return a list that receives the record set of every Fetch response."""
+    respond, record_sets = cluster.respond, list[bytes]()
+
+    async def recording(*request: Any) -> Mapping[str, Any]:
+        response = await respond(*request)
+        for topic in response.get("responses", ()):
+            record_sets.extend(part["records"] for part in topic["partitions"])
+        return response
+
+    monkeypatch.setattr(cluster, "respond", recording)
+    return record_sets
+
+
+@pytest.mark.parametrize("records", [3_000, 600], ids=["all", "part"])
+@pytest.mark.parametrize("per_batch", [5, 40, 170, 1_000])
+def test_no_batch_is_fetched_twice(
+    per_batch: int, records: int, cluster: LogCluster, sample: Sample, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    log = cluster.create(TOPIC)[0]
+    fill(log, [b"old"] * 2_250 + [b"new"] * 750, bytes(400), per_batch)
+    record_sets = record_responses(cluster, monkeypatch)
+    stats = sample(records=records)
+    fetched = [batch.base_offset for data in record_sets for batch in parse_batches(data, 0, len(data))]
+    assert len(fetched) == len(set(fetched))
+    assert 0 < stats.bytes_read - sum(map(len, record_sets)) < 100 * len(record_sets)
+    assert stats.bytes_read < 1.1 * sum(len(batch.data) for batch in log.batches)
+    assert (stats.records_read, stats.stopped_by) == (records, None)
+    assert [key.share for key in stats.keys] == pytest.approx([0.75, 0.25], abs=0.01)
 
 
 def test_a_key_in_several_partitions_is_listed_once(cluster: LogCluster, sample: Sample) -> None:
