@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable
+from concurrent.futures import Future
 from typing import TYPE_CHECKING, Final, Generic, TypeVar
 
 from textual.widget import Widget
@@ -10,7 +12,6 @@ from textual.widget import Widget
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
-from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
 
 if TYPE_CHECKING:
@@ -55,7 +56,8 @@ class PeriodicReader(Generic[T]):
         self._last_duration_s = 0.0
         self._requested_at: float | None = None
         self._refreshes = state.refreshes
-        self._is_in_flight = False
+        self._request: Future[T] | None = None
+        """The request that is in flight."""
         self.value: T | None = None
         self.error: AdapterError | None = None
         self._failing_since = 0.0
@@ -77,12 +79,18 @@ class PeriodicReader(Generic[T]):
             and now - self._requested_at < period_s
             and not is_refresh_requested
         )
-        if self._is_in_flight or is_fresh or state.is_paused or not state.newest.brokers_loaded:
+        if self._request is not None or is_fresh or state.is_paused or not state.newest.brokers_loaded:
             return
-        self._requested_at, self._refreshes, self._is_in_flight = now, state.refreshes, True
+        self._requested_at, self._refreshes = now, state.refreshes
+        self._request = state.feed.submit(self._fetch)
         self._owner.run_worker(
-            self._run_request(), group=f"fresh-{id(self)}", exclusive=True, exit_on_error=False
+            self._store_result(self._request), group=f"fresh-{id(self)}", exit_on_error=False
         )
+
+    def cancel(self) -> None:
+        """Stop the request that is in flight, if any, and make it due again. The value is kept."""
+        if self._request is not None and self._request.cancel():
+            self._request = self._requested_at = None
 
     def invalidate(self) -> None:
         """Make the next refresh due immediately, for example because the request has changed. The value is kept."""
@@ -101,16 +109,17 @@ class PeriodicReader(Generic[T]):
             return ()
         return (ReadFailure(what, where, str(self.error), self._failing_since),)
 
-    async def _run_request(self) -> None:
-        """Run the request on the feed's thread, store its result or error, and notify the owner."""
+    async def _store_result(self, request: Future[T]) -> None:
+        """Wait for a request, store its result or error, and notify the owner."""
         started_at = self._state.monotonic()
         try:
-            self.value, self.error = await run_on_feed(self._state.feed, self._fetch), None
+            self.value, self.error = await asyncio.shield(asyncio.wrap_future(request)), None
             self._received_at = self._state.monotonic()
         except AdapterError as error:
             if self.error is None:
                 self._failing_since = self._state.now()
             self.error = error
         finally:
-            self._is_in_flight, self._last_duration_s = False, self._state.monotonic() - started_at
+            if self._request is request:  # A cancelled request may already have a successor.
+                self._request, self._last_duration_s = None, self._state.monotonic() - started_at
         self._on_change()

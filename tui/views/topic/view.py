@@ -97,6 +97,11 @@ class TopicView(TabbedView):
         if partition is not None:
             self.table.move_to_key(partition)
 
+    def hide(self) -> None:
+        """Hide the view, and stop the work of its active tab."""
+        super().hide()
+        self._active_tab.leave()
+
     def update_view(self) -> None:
         topic = self._topic
         if topic is not None and self.is_shown:
@@ -104,6 +109,9 @@ class TopicView(TabbedView):
         renderer = RateRenderer(self.state.rates, CLUSTER_SPARK_WIDTHS.at(self.available_width))
         lines = summary_lines(self.state.snapshot, topic, renderer) if topic is not None else ()
         self.show_facts(lines and (*lines, *self._dead_letters.lines(self.subject)))
+        for tab in self._tabs.values():
+            if tab is not self._active_tab:
+                tab.leave()
         self._active_tab.draw(topic)
         self.show_tabs(self._active_tab.note())
         heading = tuple(self._active_tab.heading())

@@ -50,14 +50,18 @@ class Sampler:
 
     def __init__(self) -> None:
         self.result: KeyStats | AdapterError = STATS
-        self.calls = 0
+        self.calls = self.running = 0
         self.may_finish = asyncio.Event()
         self.may_finish.set()
 
     async def __call__(self, *_: object, progress: sampler.Progress) -> KeyStats:
         self.calls += 1
         progress(1, 2)
-        await self.may_finish.wait()
+        self.running += 1
+        try:
+            await self.may_finish.wait()
+        finally:
+            self.running -= 1
         if isinstance(self.result, AdapterError):
             raise self.result
         return self.result
@@ -125,6 +129,44 @@ async def test_a_sample_is_taken_only_on_opening_and_on_refresh(samples: Sampler
         await ui.until(lambda: samples.calls == 2)
         await ui.press("tab")
         assert "times the mean" not in ui.text
+
+
+@pytest.mark.parametrize(
+    "elsewhere",
+    [replace(KEYS_TAB, aspect="groups"), Location(ScreenName.TOPIC, "payments"), Location("brokers")],
+    ids=["tab", "topic", "screen"],
+)
+async def test_leaving_cancels_a_sample_and_returning_starts_it_again(
+    elsewhere: Location, samples: Sampler
+) -> None:
+    samples.may_finish.clear()
+    async with keys_console() as ui:
+        await ui.app.show_place(KEYS_TAB)
+        await ui.until(lambda: samples.running == 1)
+        await ui.app.show_place(elsewhere)
+        await ui.until(lambda: samples.running == 0)
+        await ui.pass_time(5)
+        assert samples.calls == 1
+        samples.may_finish.set()
+        await show(ui, "customer-1")
+        assert samples.calls == 2
+
+
+async def test_leaving_keeps_a_finished_sample_and_postpones_its_refresh(samples: Sampler) -> None:
+    async with keys_console() as ui:
+        await show(ui, "customer-1")
+        await ui.press("tab")
+        await show(ui, "customer-1")
+        assert samples.calls == 1
+        samples.may_finish.clear()
+        await ui.press("r")
+        await ui.pass_time(1)
+        await ui.until(lambda: samples.running == 1)
+        await ui.press("tab")
+        await ui.until(lambda: samples.running == 0)
+        await show(ui, "customer-1")
+        await ui.until(lambda: (samples.calls, samples.running) == (3, 1))
+        samples.may_finish.set()
 
 
 async def test_a_denied_sample_is_not_retried_by_itself(samples: Sampler) -> None:

@@ -87,18 +87,28 @@ class KeysTab(TopicTab):
     def begin(self, topic_name: str) -> None:
         """Switch to another topic and discard the sample."""
         super().begin(topic_name)
+        self._discard_sample()
+
+    def leave(self) -> None:
+        """Cancel an unfinished sample. It starts again when the tab is next drawn."""
+        if self._sampling is not None:
+            self._sampling.reader.cancel()
+
+    def _discard_sample(self) -> None:
+        self.leave()
         self._sampling = None
 
     def draw(self, topic: Topic | None) -> None:
         """Take a sample if there is none or the user has refreshed, and show its keys."""
         if topic is None or self.state.player is not None:
-            self._sampling = None
+            self._discard_sample()
             self.table.empty_text = (
                 self.missing_topic_message() if topic is None else "Keys are not recorded."
             )
             self.table.show(EMPTY_MODEL)
             return
         if self._sampling is None or self._sampling.topic.id != topic.id:
+            self._discard_sample()
             self._sampling = _Sampling(self.context, topic)
         self._sampling.topic = topic
         if self.context.view.is_shown:

@@ -82,6 +82,9 @@ class TopicTab:
         """
         raise NotImplementedError
 
+    def leave(self) -> None:
+        """Stop any work that only a visible tab needs. This is called repeatedly while the tab is not visible."""
+
     def faults(self) -> Sequence[ReadFailure]:
         """Return the read failures of this tab, apart from those of the whole console."""
         return ()
