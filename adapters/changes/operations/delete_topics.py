@@ -6,7 +6,9 @@ none is.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import time
+from collections.abc import Iterator, Mapping
+from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.bulk_deletion import combine_deletions, gather_deletions
@@ -33,6 +35,8 @@ from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
 _SINGLE_OPERATION = DeleteTopicOperation()
+_RECENT_PERIODS_S: Final = (("minute", 60), ("hour", 3_600), ("day", 86_400))
+_MAX_CLOCK_SKEW_S: Final = 60
 
 
 @frozen
@@ -89,15 +93,18 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         impacts = [draft.impact or TopicImpact(None, None) for draft in drafts]
         sizes = [impact.size_bytes for impact in impacts]
         known = [size for size in sizes if size is not None]
+        names, now = [topic.name for topic in topics], time.time()
+        warnings = [
+            (*draft.warnings, *_write_warnings(impact, now))
+            for draft, impact in zip(drafts, impacts, strict=True)
+        ]
         return PlanDraft(
             DeleteTopics(topics),
             request=f"DeleteTopics: {len(topics)} topics, one request each",
             undo="Each topic's definition is saved, so you can recreate the topics. The records cannot be "
             "recovered.",
             facts=tuple(map(_plan_line, topics, impacts)),
-            warnings=tuple(
-                merged_warnings([topic.name for topic in topics], [draft.warnings for draft in drafts])
-            ),
+            warnings=tuple(merged_warnings(names, warnings)),
             impact=TopicImpact(
                 sum(impact.partitions or 0 for impact in impacts),
                 None,
@@ -127,6 +134,18 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             for topic, definition in zip(change.topics, plan.definitions, strict=True)
         }
         return combine_deletions(await gather_deletions(deletions), "topics", pending=OutcomeState.QUEUED)
+
+
+def _write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:
+    """Yield a warning unless the topic is known to be empty, or to have had no writes for a day."""
+    if impact.is_empty:
+        return
+    if impact.last_write_ms is None:
+        yield "The time of the last write is unknown, so producers may still be active."
+    elif (age_s := now - impact.last_write_ms / 1000) < -_MAX_CLOCK_SKEW_S:
+        yield "A future timestamp hides the time of the last write, so producers may still be active."
+    elif period := next((name for name, seconds in _RECENT_PERIODS_S if age_s < seconds), None):
+        yield f"Records were written within the last {period}."
 
 
 def _plan_line(topic: DeleteTopic, impact: TopicImpact) -> str:

@@ -11,6 +11,7 @@ import pytest
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations import delete_topic
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
@@ -29,6 +30,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import (
@@ -183,6 +185,33 @@ async def test_a_topic_with_a_partition_that_cannot_be_asked_is_not_called_empty
     plan = await stage.operator.plan(DeleteTopic("orders"))
     assert plan.impact is not None
     assert (plan.impact.offsets, plan.impact.is_empty) == (None, False)
+
+
+@pytest.mark.parametrize(
+    ("age_s", "first", "warning"),
+    [
+        (5, 0, "Records were written within the last minute."),
+        (600, 0, "Records were written within the last hour."),
+        (80_000, 0, "Records were written within the last day."),
+        (-3_600, 0, "A future timestamp hides the time of the last write, so producers may still be active."),
+        (None, 0, "The time of the last write is unknown, so producers may still be active."),
+        (90_000, 0, None),
+        (None, 10, None),
+    ],
+)
+async def test_a_bulk_deletion_names_the_topics_that_may_still_be_written(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch, age_s: int | None, first: int, warning: str | None
+) -> None:
+    async def last_write(_: object, topic: TopicDescription) -> int | None:
+        if topic.name == "others":
+            return 0
+        return None if age_s is None else int((time.time() - age_s) * 1000)
+
+    with_orders(stage.admin)
+    LittleCluster(stage.admin, first=first)
+    monkeypatch.setattr(delete_topic, "fetch_last_write", last_write)
+    plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
+    assert [text for text in plan.warnings if "writ" in text] == ([f"orders: {warning}"] if warning else [])
 
 
 async def test_several_topics_are_all_or_none(stage: Stage) -> None:
