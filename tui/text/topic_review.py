@@ -35,6 +35,10 @@ NO_CONSUMER_CAVEAT: Final = (
     "Consumers that commit no offsets are not visible, such as MirrorMaker 2 or Spark, and offsets expire after "
     "7 days by default."
 )
+_FUTURE_CAVEAT: Final = (
+    "Only the first future timestamp in each partition is found. If later segments have more, retention stops "
+    "again there. Review the topic again after the fix, and repeat the fix if the finding remains."
+)
 _MAX_NAMES: Final = 3
 _MIN_SEGMENT_MS: Final = 10 * MINUTE_MS
 """Shorter segments cost a broker many open files and memory maps."""
@@ -125,7 +129,7 @@ def _describe_writes(
         if config.retention_ms is None:
             return "all records are deleted", "All its records have been deleted."
         retention = duration_ms(config.retention_ms)
-        cause = f"Either nothing was written for {retention} (its retention), or the records were deleted manually."
+        cause = f"Its records were deleted manually, or their timestamps were older than its retention of {retention}."
         return "all records are deleted", f"It is empty. {cause}"
     if kind is FindingKind.IDLE:
         last = (
@@ -186,7 +190,7 @@ def _future(finding: Finding, future: FutureRecords, config: LogConfig, now_ms: 
         evidence,
         f"{remedy}. Fix the producer's timestamps{prevention}.",
         command,
-        "Later records may have future timestamps too.",
+        _FUTURE_CAVEAT,
         "retention.bytes",
     )
 

@@ -142,6 +142,7 @@ async def test_the_fix_for_a_future_record_says_what_it_deletes() -> None:
     for case in ("future", "future in tiered storage"):
         (finding,) = await WASTEFUL[case][0].findings()
         assert "have not expired" in explain(finding, review_of(finding)).fix
+        assert "repeat the fix" in str(explain(finding, review_of(finding)).caveat)
 
 
 def test_every_kind_has_a_case() -> None:
