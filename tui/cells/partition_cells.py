@@ -18,9 +18,9 @@ from ktui.tui.text.labels import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_L
 from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 GONE = "✕"
-"""The suffix for an out-of-sync replica whose broker is not up."""
+"""The suffix for an out-of-sync replica whose broker is not up, or whose log directory has failed."""
 LAGS = "!"
-"""The suffix for an out-of-sync replica whose broker is up."""
+"""The suffix for an out-of-sync replica that is alive."""
 NOT_PREFERRED = "*"
 """The suffix for a leader that is not the preferred replica."""
 
@@ -118,7 +118,7 @@ def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
         gap = " " if position else ""
         if broker in partition.isr:
             runs.append(TextRun(f"{gap}{broker}", Tone.MUTED))
-        elif states.is_down(broker):
+        elif states.is_down(broker) or broker in (partition.offline or ()):
             runs.append(TextRun(f"{gap}{broker}{GONE}", Tone.BAD))
         else:
             runs.append(TextRun(f"{gap}{broker}{LAGS}", Tone.WARN))
@@ -160,17 +160,24 @@ def health_cell(topic: Topic, partition: Partition) -> TextRun:
 
 
 def describe_cause(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
-    """Describe which brokers are down or lagging, or which must return to bring an offline partition back."""
+    """Describe which replicas are down, offline or lagging, or which must return to bring an offline partition back."""
     if which is PartitionClass.OFFLINE:
         return _describe_needed_brokers(partition, states, topic)
     out_of_sync = [broker for broker in partition.replicas if broker not in partition.isr]
     down = [broker for broker in out_of_sync if states.is_down(broker)]
-    lagging = [broker for broker in out_of_sync if not states.is_down(broker)]
+    offline = [broker for broker in out_of_sync if broker not in down and broker in (partition.offline or ())]
+    lagging = [broker for broker in out_of_sync if broker not in down and broker not in offline]
     if not out_of_sync:
         return "RF below min ISR"
-    if down and lagging:
-        return f"{ids(down)} down, {ids(lagging)} lagging"
-    return f"{_format_brokers(down)} down" if down else f"{_format_brokers(lagging)} lagging"
+    if offline == out_of_sync:
+        return f"{'replica' if len(offline) == 1 else 'replicas'} {ids(offline)} offline"
+    causes = {
+        label: brokers
+        for label, brokers in (("down", down), ("offline", offline), ("lagging", lagging))
+        if brokers
+    }
+    name = _format_brokers if len(causes) == 1 else ids
+    return ", ".join(f"{name(brokers)} {label}" for label, brokers in causes.items())
 
 
 def describe_impact(
@@ -197,7 +204,8 @@ def _describe_needed_brokers(partition: Partition, states: BrokerStates, topic: 
     if not needed:
         return "needs an eligible leader"
     text = f"needs broker {needed[0]}" if len(needed) == 1 else f"needs {ids(needed[:-1])} or {needed[-1]}"
-    stale = [broker for broker in partition.replicas if broker not in needed and broker in (states.up or ())]
+    alive = (states.up or frozenset()).difference(partition.offline or ())
+    stale = [broker for broker in partition.replicas if broker not in needed and broker in alive]
     if not stale:
         return text
     return f"{text}; {ids(stale)} {'is' if len(stale) == 1 else 'are'} up but out of sync"

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.leaderless import leaderless_replicas
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.problems.replica_deficits import ReplicaDeficit, count_deficits, partition_deficits
 from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.loss_lines import loss_line
@@ -87,20 +86,16 @@ def detail_lines(
 
 def offers_unclean_election(problem: Problem, snapshot: ClusterSnapshot) -> bool:
     """Return whether the cluster can run an election, and one of the problem's offline partitions has a replica
-    on a broker that is up.
+    that is alive: on a broker that is up, and not in a failed log directory.
     """
     if not problem.effect.offline or problem.kind in _NO_ELECTIONS:
         return False
     up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
     topic = None if problem.about.topic is None else snapshot.topics.get(problem.about.topic)
-    deficits: Iterable[ReplicaDeficit] = (
-        count_deficits(snapshot.topics) if topic is None else (each for _, each in partition_deficits(topic))
-    )
     return any(
-        deficit.which is PartitionClass.OFFLINE
-        and problem.about.broker in (None, *deficit.out)
-        and not up.isdisjoint(deficit.out)
-        for deficit in deficits
+        problem.about.broker in (None, *replicas.assigned)
+        and not up.isdisjoint(replicas.assigned - replicas.offline)
+        for replicas in leaderless_replicas(snapshot.topics if topic is None else topic)
     )
 
 

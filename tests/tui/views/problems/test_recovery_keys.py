@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from ktui.adapters.cluster.model import BrokerState
@@ -38,6 +40,19 @@ async def test_no_election_is_offered_if_no_replica_is_alive() -> None:
         await ui.until(lambda: "Next: start broker 3" in ui.text)
         assert "Last resort" not in ui.text
         assert "elect-unclean" not in ui.app.dispatch.offered()
+
+
+@pytest.mark.parametrize(("offline", "is_offered"), [((3, 1), False), ((3,), True), (None, True)])
+@pytest.mark.parametrize("state", [BrokerState.MISSING, BrokerState.UP])
+async def test_a_replica_in_a_failed_log_directory_is_not_alive(
+    state: BrokerState, offline: tuple[int, ...] | None, is_offered: bool
+) -> None:
+    orders = topic("orders", [replace(partition(0, (3, 1), (3,), leader=-1), offline=offline)])
+    snapshot = kraft([orders], brokers=(broker(1), broker(2), broker(3, state)))
+    async with console(snapshot, first_screen="problems") as ui:
+        await ui.until(lambda: "Next: " in ui.text)
+        assert ("Last resort" in ui.text) == is_offered
+        assert ("elect-unclean" in ui.app.dispatch.offered()) == is_offered
 
 
 async def test_the_details_warn_if_the_start_order_is_unknown() -> None:

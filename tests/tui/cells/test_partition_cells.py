@@ -1,0 +1,36 @@
+"""The cells of a partition with a replica in a failed log directory, whose broker is still up."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
+
+import pytest
+
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
+from tests.tui.builders import partition
+
+STATES: Final = BrokerStates(frozenset({1, 2, 3}))
+
+
+@pytest.mark.parametrize(
+    ("replicas", "offline", "marked", "cause"),
+    [
+        ((1, 2), (2,), "1 2✕", "replica 2 offline"),
+        ((1, 2), None, "1 2!", "broker 2 lagging"),
+        ((1, 4), (4,), "1 4✕", "broker 4 down"),
+        ((1, 2, 3, 4), (2, 4), "1 2✕ 3! 4✕", "4 down, 2 offline, 3 lagging"),
+    ],
+)
+def test_an_offline_replica_is_not_called_lagging(
+    replicas: tuple[int, ...], offline: tuple[int, ...] | None, marked: str, cause: str
+) -> None:
+    row = replace(partition(0, replicas, (1,)), offline=offline)
+    assert "".join(run.text for run in replicas_cell(row, STATES)) == marked
+    assert describe_cause(row, PartitionClass.UNDER_REPLICATED, STATES) == cause
+
+
+def test_an_offline_replica_is_not_called_up() -> None:
+    row = replace(partition(0, (4, 2, 3), (4,), leader=-1), offline=(4, 2))
+    assert describe_cause(row, PartitionClass.OFFLINE, STATES) == "needs broker 4; 3 is up but out of sync"
