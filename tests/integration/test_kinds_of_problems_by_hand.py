@@ -18,6 +18,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.layout import new_id
 from ktui.adapters.sandbox.security.authority import CertificateAuthority, CertificateSpec
 from ktui.adapters.sandbox.spec import HOST, FaultAction, SandboxMode, SandboxSpec
+from ktui.tui.views.problems.details import offers_unclean_election
 from tests.integration.broker_by_hand import by_hand, cut_off
 from tests.integration.secured import Secured
 from tests.integration.watching import Watcher, row, watching, watching_brokers
@@ -95,6 +96,10 @@ def test_a_disk_is_lost(watcher: Watcher, tmp_path: Path) -> None:
         for key in ("partitions-offline:there", "under-replicated:also-there"):
             assert view.by_key[key].explained_by == lost.key
         assert [*watcher.status()] == [wrong]
+        watcher.wait_for(
+            "no election is offered",
+            lambda _: not offers_unclean_election(lost, watcher.live.feed.picture.snapshot),
+        )
         watcher.comes_late(wrong)
     shutil.rmtree(second, ignore_errors=True)  # the broker has begun another one
     pulled_out.rename(second)
