@@ -40,7 +40,8 @@ def broker_notes(brokers: Sequence[BrokerLayout], limit: float) -> Iterator[str]
     up = [broker for broker in brokers if broker.is_up]
     usable = [broker for broker in up if is_measured(broker) and not is_closed(broker)]
     yield from _note(
-        "No replicas go to {}: down or fenced.", (broker for broker in brokers if not broker.is_up)
+        "No replicas go to {}: down, fenced or shutting down.",
+        (broker for broker in brokers if not broker.is_up),
     )
     yield from _note(
         "No replicas go to {}: all log directories are cordoned or offline.", filter(is_closed, up)

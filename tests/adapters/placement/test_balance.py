@@ -155,7 +155,10 @@ def test_room_that_a_plan_frees_is_not_used_by_the_same_plan() -> None:
 @pytest.mark.parametrize(
     ("fields", "note"),
     [
-        ({"is_up": False, "stored_bytes": None}, "No replicas go to broker 3: down or fenced."),
+        (
+            {"is_up": False, "stored_bytes": None},
+            "No replicas go to broker 3: down, fenced or shutting down.",
+        ),
         ({"directories": (disk(1_000, 0, is_cordoned=True),)}, "broker 3: all log directories are cordoned"),
         ({"directories": (LogDirUsage("/data", "KAFKA_STORAGE_ERROR", None, None),)}, "cordoned or offline"),
         ({"directories": (disk(1_000, 900),)}, "broker 3: disk usage is above the limit of 85%."),
