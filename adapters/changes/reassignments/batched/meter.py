@@ -62,6 +62,11 @@ class ProgressMeter:
         self._resize(move.partition, 0)
         self.restart()
 
+    def mark_copied(self, move: Move) -> None:
+        """Account for a move that is no longer measured, because its new replicas are in sync."""
+        if total := self._bytes[move.partition]:
+            self._copies[move.partition] = _Copy(total // len(move.added), total)
+
     def restart(self) -> None:
         """Discard the rate, because a pause or a skipped move makes the earlier samples misleading."""
         self._samples.clear()
@@ -96,8 +101,11 @@ class ProgressMeter:
             parts.append(f"{format_size(self._copied)} {total}")
         return ", ".join(parts)
 
-    def forecast(self) -> str:
-        """Return the rate and the time left, such as `20.0 MiB/s, about 3 min left`."""
+    def forecast(self, *, is_blocked: bool = False) -> str:
+        """Return the rate and the time left, such as `20.0 MiB/s, about 3 min left`.
+
+        With `is_blocked`, some move waits for something other than its bytes, so the time left is unknown.
+        """
         if not self._samples or self._samples[-1].at - self._samples[0].at < MIN_EVIDENCE_S:
             return "time left unknown"
         first, last = self._samples[0], self._samples[-1]
@@ -105,7 +113,7 @@ class ProgressMeter:
         rate = f"{format_size(round(max(last.copied - first.copied, 0) / span_s))}/s"
         # Producers keep adding to what is missing, so the time left depends on how fast that shrinks.
         gained = first.missing - last.missing
-        if self._unknown or gained <= 0 or self.stall_warning():
+        if is_blocked or self._unknown or gained <= 0 or self.stall_warning():
             return f"{rate}, time left unknown"
         return f"{rate}, about {format_estimate(last.missing * span_s / gained)} left"
 

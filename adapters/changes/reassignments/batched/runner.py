@@ -60,7 +60,8 @@ class _Run:
         self._journal = file.journal
         self._throttles = RunThrottles(context, file)
         self._scheduler = MoveScheduler(context, file, self._throttles)
-        self._pause: str | None = None
+        self._reported: tuple[str | None, bool] = (None, False)
+        """The pause in the last report, and whether a move was blocked."""
         self._report_at = 0.0
 
     async def run(self) -> ChangeEvidence:
@@ -116,10 +117,12 @@ class _Run:
         return len(self._journal.done), len(self._journal.skipped), len(self._journal.in_flight)
 
     def _report(self, pause: str | None) -> None:
-        """Report the progress if that is due, or if the run has paused or continued."""
-        if pause == self._pause and time.monotonic() < self._report_at:
+        """Report the progress if that is due, or if the run has paused, become blocked or continued."""
+        blocked = self._scheduler.blocked.warning()
+        status = pause, blocked is not None
+        if status == self._reported and time.monotonic() < self._report_at:
             return
-        self._pause = pause
+        self._reported = status
         self._report_at = time.monotonic() + _REPORT_FACTOR * self._context.patience.poll_s
         meter = self._scheduler.meter
         if pause is not None:
@@ -127,9 +130,8 @@ class _Run:
         elif not self._journal.has_remaining:
             text = f"Removing the throttle: {meter.summary()}."
         else:
-            text = (
-                f"Reassigning: {meter.summary()}, {meter.forecast()}. {meter.stall_warning() or ''}".rstrip()
-            )
+            progress = f"Reassigning: {meter.summary()}, {meter.forecast(is_blocked=blocked is not None)}."
+            text = " ".join(filter(None, (progress, blocked, meter.stall_warning())))
         self._context.report_waiting(text)
 
 

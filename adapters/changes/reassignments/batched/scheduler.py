@@ -7,6 +7,7 @@ from collections.abc import Collection
 from typing import Final
 
 from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.reassignments.batched.blocked import BlockedMoves
 from ktui.adapters.changes.reassignments.batched.cluster_watch import (
     ClusterView,
     ReplicationWatch,
@@ -59,11 +60,13 @@ class MoveScheduler:
         self._postponed: list[Move] = []
         """The moves that could not start. They get a second and last attempt after all others."""
         self._retried: set[TopicPartition] = set()
+        self._has_retried_early = False
         self._doubted_since: dict[TopicPartition, float] = {}
         self._freed_at: dict[int, float] = {}
         """The last time at which each broker lost a replica."""
         self._measure_at = 0.0
         self.meter = ProgressMeter(journal, self._moves)
+        self.blocked = BlockedMoves()
         self.unelected: set[TopicPartition] = set()
         """The completed moves whose new preferred leader could not be elected."""
 
@@ -75,18 +78,23 @@ class MoveScheduler:
         if reason is None:
             await self._start(view, baseline)
         await self._file.save()
-        await self._throttles.cover(view, self._in_flight)
+        await self._throttles.cover(view, self._active)
         if reason is not None:
             self.meter.restart()
         if time.monotonic() >= self._measure_at:
-            disks = await read_disks(self._context.admin, self._in_flight, view.up)
-            self.meter.measure(disks, self._in_flight, time.monotonic())
+            disks = await read_disks(self._context.admin, self._active, view.up)
+            self.meter.measure(disks, self._active, time.monotonic())
             self._measure_at = time.monotonic() + _MEASURE_FACTOR * self._context.patience.poll_s
         return reason or self._retry_postponed()
 
     @property
     def _in_flight(self) -> list[Move]:
         return [self._moves[key] for key in self._journal.in_flight]
+
+    @property
+    def _active(self) -> list[Move]:
+        """Return the moves in flight that take a slot and are throttled."""
+        return [move for move in self._in_flight if move.partition not in self.blocked.parked]
 
     async def _record_baseline(self, view: ClusterView) -> Baseline:
         """Record the topic IDs, and the faults that are not this run's doing and must not pause it."""
@@ -119,6 +127,9 @@ class MoveScheduler:
         for move, verdict in verdicts:
             self._record(move, verdict)
         self._queue.put_back(move for move, verdict in verdicts if verdict.state is MoveState.PENDING)
+        self.blocked.update(self._in_flight, view, topics, baseline)
+        for key in self.blocked.parked:
+            self.meter.mark_copied(self._moves[key])
         await self._file.save()
 
     def _has_lasted(self, move: Move) -> bool:
@@ -150,7 +161,7 @@ class MoveScheduler:
 
     async def _start(self, view: ClusterView, baseline: Baseline) -> None:
         """Start the moves that have a free slot and pass the checks."""
-        candidates = self._queue.take(self._in_flight, self._journal.settings.moves_per_broker)
+        candidates = self._queue.take(self._active, self._journal.settings.moves_per_broker)
         if not candidates:
             return
         try:
@@ -159,7 +170,7 @@ class MoveScheduler:
             for key, reason in refused.items():
                 self._postpone(self._moves[key], reason)
             if moves := [move for move in moves if move.partition not in refused]:
-                await self._throttles.cover(view, self._in_flight, moves)
+                await self._throttles.cover(view, self._active, moves)
                 await self._send(moves)
         finally:
             postponed = {move.partition for move in self._postponed[-len(candidates) :]}
@@ -226,15 +237,22 @@ class MoveScheduler:
             self._postponed.append(move)
 
     def _retry_postponed(self) -> str | None:
-        """Queue the postponed moves once nothing else is left, or return a clause about what they wait for."""
-        if self._queue or self._journal.in_flight or not self._postponed:
+        """Queue the postponed moves once nothing else is left, or return a clause about what they wait for.
+
+        Parked moves may take indefinitely to free their space, so there is one extra attempt while they wait.
+        """
+        is_early = bool(self._journal.in_flight)
+        if self._queue or self._active or not self._postponed or (is_early and self._has_retried_early):
             return None
         settled_before = time.monotonic() - _DELETION_WAIT_FACTOR * self._context.patience.wait_s
         destinations = {broker for move in self._postponed for broker in move.added}
         for broker in sorted(destinations & self._freed_at.keys()):
             if self._freed_at[broker] > settled_before:
                 return f"broker {broker} has yet to free the disk space of the replicas that it gave up"
-        self._retried.update(move.partition for move in self._postponed)
+        if is_early:
+            self._has_retried_early = True
+        else:
+            self._retried.update(move.partition for move in self._postponed)
         self._queue.put_back(self._postponed)
         self._postponed = []
         return None

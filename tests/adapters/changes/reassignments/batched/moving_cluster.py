@@ -162,6 +162,9 @@ class MovingCluster(FakeAdmin):
                 leader = leader if leader in move.after else move.after[0]
                 self.edit(key, replicas=move.after, isr=move.after, leader=leader)
                 del self.copying[key]
+            elif move.ticks_left <= 0:
+                added = (broker for broker in move.after if broker not in (*move.before, *self.dead))
+                self.edit(key, isr=tuple(dict.fromkeys((*self.row(key).isr, *added))))
         self.on_tick()
 
     def _list(self, _: Any) -> Mapping[str, Any]:

@@ -21,12 +21,13 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AuthorizationError, ConnectionLostError, NoResponseError, RequestError
-from ktui.adapters.placement.model import Move
+from ktui.adapters.placement.model import Move, Replicas
 from tests.adapters.changes.fake_admin import SECOND_ID
 from tests.adapters.changes.reassignments.batched.moving_cluster import SETTINGS, SIZE, MovingCluster
 
 ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
 TO_FOUR = ((1, 2), (1, 4))
+KEEPING_TWO = ((1, 2), (4, 2))
 FIRST, SECOND, THIRD = (("orders", index) for index in range(3))
 
 
@@ -231,6 +232,103 @@ async def test_a_dead_broker_can_be_drained(cluster: MovingCluster) -> None:
     evidence = await cluster.run(moves)
     assert (cluster.started, cluster.throttles) == ([FIRST], {})
     assert evidence.notes[0] == "Skipped orders-1: the partition has no leader to copy from."
+
+
+def plan_with_broker_2_dead(cluster: MovingCluster, *pairs: tuple[Replicas, Replicas]) -> list[Move]:
+    moves = cluster.plan(*pairs)
+    cluster.stop(2)
+    for move in moves:
+        cluster.edit(move.partition, isr=tuple(broker for broker in move.before if broker != 2))
+    return moves
+
+
+async def test_moves_that_wait_for_a_dead_broker_are_reported_and_free_their_slots(
+    cluster: MovingCluster,
+) -> None:
+    moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO, ((1, 3), (4, 3)))
+    seen: list[tuple[str, bool]] = []
+
+    def restart_at_the_end(report: str) -> None:
+        if "1 of 3 partitions done" in report and "orders" not in cluster.throttles and not seen:
+            seen.append((report, cluster.copying.keys() == {FIRST, SECOND}))
+            cluster.restart(2)
+
+    cluster.on_report = restart_at_the_end
+    evidence = await cluster.run(moves, ONE_AT_A_TIME)
+    report = (
+        "Reassigning: 1 of 3 partitions done, 2.9 KiB of 2.9 KiB, time left unknown. Broker 2 is down, and Kafka "
+        "cannot complete 2 moves until the replicas there are in sync. Start the broker, or run ktui partition "
+        "balance --cancel and drain it first."
+    )
+    assert seen == [(report, True)]
+    assert (evidence.done, cluster.throttles) == ("Reassigned 3 partitions.", {})
+
+
+async def test_a_move_that_keeps_a_dead_replica_holds_its_slot_while_it_copies(
+    cluster: MovingCluster,
+) -> None:
+    moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, KEEPING_TWO)
+    cluster.duration = lambda _: 10
+    copied: list[bool] = []
+
+    def restart_after_second(key: TopicPartition) -> None:
+        if key == SECOND:
+            copied.append(4 in cluster.row(FIRST).isr)
+            cluster.restart(2)
+
+    cluster.on_start = restart_after_second
+    await cluster.run(moves, ONE_AT_A_TIME)
+    assert copied == [True]
+
+
+async def test_a_replica_that_falls_behind_during_the_run_keeps_the_slot(cluster: MovingCluster) -> None:
+    cluster.duration = lambda key: 30 if key == FIRST else 1
+    overlaps: list[bool] = []
+
+    def fall_behind(key: TopicPartition) -> None:
+        overlaps.append(len(cluster.copying) > 1)
+        cluster.edit(key, isr=(1, 4))
+
+    cluster.on_start = fall_behind
+    await cluster.run(cluster.plan(KEEPING_TWO, KEEPING_TWO), ONE_AT_A_TIME)
+    assert overlaps == [False, False]
+    assert any("1 move until the existing replicas on broker 2 are in sync" in r for r in cluster.reports)
+
+
+async def test_a_move_that_completes_without_its_dead_replica_is_not_blocked(cluster: MovingCluster) -> None:
+    def complete_between_reads(api: ApiKey) -> None:
+        if api is ApiKey.LIST_PARTITION_REASSIGNMENTS:
+            cluster.copying.clear()
+
+    def list_once_more() -> None:
+        if cluster.ticks == 2:
+            cluster.reassign(FIRST, (4, 2))
+            cluster.edit(FIRST, replicas=(4, 2), isr=(4,), leader=4)
+
+    cluster.before_request, cluster.on_tick = complete_between_reads, list_once_more
+    evidence = await cluster.run(plan_with_broker_2_dead(cluster, KEEPING_TWO))
+    assert evidence.done == "Reassigned 1 partition."
+    assert not any("cannot complete" in report for report in cluster.reports)
+
+
+@pytest.mark.parametrize("fits_at_tick", [2, 50], ids=["while-blocked", "afterwards"])
+async def test_a_postponed_move_is_tried_while_others_wait_for_a_dead_broker_and_again_afterwards(
+    cluster: MovingCluster, fits_at_tick: int
+) -> None:
+    moves = plan_with_broker_2_dead(cluster, KEEPING_TWO, ((1,), (3,)))
+    cluster.other_bytes[3] = 85 * SIZE
+    started: list[int] = []
+
+    def on_tick() -> None:
+        if cluster.ticks == fits_at_tick:
+            cluster.other_bytes.clear()
+        if cluster.ticks == 50:
+            started.append(len(cluster.started))
+            cluster.restart(2)
+
+    cluster.on_tick = on_tick
+    evidence = await cluster.run(moves)
+    assert (started, evidence.is_whole) == ([2 if fits_at_tick == 2 else 1], True)
 
 
 async def test_the_run_waits_to_remove_the_throttle_from_a_broker_that_is_down(
