@@ -44,6 +44,7 @@ from ktui.adapters.common.errors import (
     AuthorizationError,
     ConfigError,
     GuardError,
+    NoResponseError,
     RequestError,
     UnknownOutcomeError,
     WrongClusterError,
@@ -202,7 +203,10 @@ class ChangeExecutor:
         """
         operation = operation_for(change)
         operation.check(change)
-        return await operation.validate(self.admin, change, self._target.timeout_s)
+        try:
+            return await operation.validate(self.admin, change, self._target.timeout_s)
+        except NoResponseError as error:
+            raise with_message(error, f"Cannot validate the change: {error}") from error
 
     async def apply(
         self, plan: ChangePlan, *, typed: str | None = None, report: ReportProgress | None = None

@@ -75,15 +75,16 @@ class BrokerAdmin:
         known_size: Callable[[str], int | None] | None = None,
         guard: BlockingGuard | None = None,
         controllers: LinkPool | None = None,
+        has_no_controller: Callable[[], bool] = lambda: False,
     ) -> None:
         """Create the client.
 
         `pending_deletions` returns the names in /admin/delete_topics, or None while ZooKeeper is unreadable.
         `known_size` returns the size of a topic's leader replicas from the feed. Without it, the leaders are
         queried. `guard` is the pool's guard, which `confirm` notifies. `controllers` is the pool for KRaft
-        controllers, if they need other credentials.
+        controllers, if they need other credentials. `has_no_controller` is passed to `KafkaClient`.
         """
-        self.client = KafkaClient(pool, timeout_s=timeout_s)
+        self.client = KafkaClient(pool, timeout_s=timeout_s, has_no_controller=has_no_controller)
         self.controller_client = KafkaClient(controllers or pool, timeout_s=timeout_s)
         self._timeout_s = timeout_s
         self._pending_deletions = pending_deletions

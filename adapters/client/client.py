@@ -105,8 +105,14 @@ class KafkaClient:
         timeout_s: float = 10.0,
         retry: RetryPolicy = BRIEF_RETRY,
         is_urgent: bool = False,
+        has_no_controller: Callable[[], bool] = lambda: False,
     ) -> None:
-        """`timeout_s` limits each request. `is_urgent` connects even to a broker that is in reconnect backoff."""
+        """Create the client.
+
+        `timeout_s` limits each request. `is_urgent` connects even to a broker that is in reconnect backoff.
+        `has_no_controller` returns whether the cluster is known to have no active controller.
+        """
+        self._has_no_controller = has_no_controller
         self._pool = pool
         self._timeout_s = timeout_s
         self._retry = retry
@@ -354,7 +360,13 @@ class KafkaClient:
                 return await send(self._any_link(Lane.ADMIN, timeout_s))
             raise NoResponseError("The cluster has no active controller. Nothing was sent.")
 
-        return await _retry(attempt, CONTROLLER_MOVED, timeout_s)
+        try:
+            return await _retry(attempt, CONTROLLER_MOVED, timeout_s)
+        except ConnectionLostError as error:
+            # While the quorum has no leader, a broker holds the request, and would get the blame for the timeout.
+            if self._has_no_controller():
+                raise ConnectionLostError(f"{error}, and the cluster has no active controller") from error
+            raise
 
     async def on_any_broker(self, api: ApiKey, send: Send[T], *, is_large: bool = False) -> T:
         """Send a request to whichever broker responds. Set `is_large` if the response covers every topic."""

@@ -85,6 +85,7 @@ class LiveCluster(Generic[Maker]):
             pending_deletions=None if self.zookeeper is None else self.zookeeper.pending_deletions,
             guard=self.pool.guard,
             controllers=self.controllers,
+            has_no_controller=lambda: self.pictures.snapshot().has_no_controller,
         )
         return ChangeExecutor(
             admin,

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from itertools import count
 
 from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.reassignments.partition_selection import RunningReassignments
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.topic_checks import format_count
@@ -17,7 +18,7 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, WrongClusterError
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, WrongClusterError
 from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout, PartitionState
 from ktui.adapters.placement.notes import name_brokers
 
@@ -38,6 +39,9 @@ async def read_layout(admin: AdminClient, snapshot: ClusterSnapshot, timeout_s: 
         notes.append(
             "The plan assumes that no reassignment is running: listing them requires Describe on Cluster."
         )
+    except NoResponseError as error:
+        text = f"Cannot plan the moves. {str(error).rstrip('.')}. Check the cluster with ktui status, and try again."
+        raise with_message(error, text) from error
     responses = await asyncio.gather(*(_read_log_dirs(admin, broker, timeout_s) for broker in up))
     reports: dict[int, LogDirs] = {}
     failures: dict[str, list[int]] = {}

@@ -6,12 +6,13 @@ import asyncio
 from collections.abc import Collection, Mapping
 
 from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import Reassignment, list_reassignments
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.frozen import frozen
 
 
@@ -42,9 +43,12 @@ class ReassignmentProgress:
 
 async def fetch_reassignments(admin: AdminClient, timeout_s: float) -> dict[TopicPartition, Reassignment]:
     """Fetch the running reassignments by partition. Raises AuthorizationError without Describe on Cluster."""
-    response = await admin.client.on_controller(
-        lambda link: list_reassignments(link, timeout_s=timeout_s), timeout_s
-    )
+    try:
+        response = await admin.client.on_controller(
+            lambda link: list_reassignments(link, timeout_s=timeout_s), timeout_s
+        )
+    except NoResponseError as error:
+        raise with_message(error, f"ListPartitionReassignments failed: {error}") from error
     return {(topic, index): move for topic, rows in response.items() for index, move in rows.items()}
 
 

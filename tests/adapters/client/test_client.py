@@ -292,6 +292,17 @@ async def test_without_a_controller_nothing_is_sent(cluster: FakeCluster, client
     assert send.sent == []
 
 
+@pytest.mark.parametrize(
+    ("is_absent", "cause"), [(True, ", and the cluster has no active controller"), (False, "")]
+)
+async def test_a_timeout_mentions_a_controller_that_is_known_to_be_missing(
+    cluster: FakeCluster, is_absent: bool, cause: str
+) -> None:
+    client = KafkaClient(cluster, has_no_controller=lambda: is_absent)
+    with pytest.raises(ConnectionLostError, match=f"^no response within 1 s{cause}$"):
+        await client.on_controller(Script(ConnectionLostError("no response within 1 s")), PATIENCE_S)
+
+
 async def test_a_lost_lookup_does_not_look_like_a_lost_change(
     cluster: FakeCluster, client: KafkaClient
 ) -> None:

@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.reassignments import Reassignment
-from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.errors import ConfigError, NoResponseError, RequestError
 from ktui.adapters.placement.model import Move, PartitionState, PlacementPlan
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -94,6 +94,17 @@ async def test_a_request_plans_only_the_selected_partitions(little: LittleCluste
     assert [(move.partition, move.after) for move in plan.moves] == [(("orders", 1), (1, 2, 3))]
     with pytest.raises(RequestError, match="Topic nobody does not exist"):
         await ReassignmentRequest(("nobody",), factor=3).plan(little.admin, ORDERS, 5)
+
+
+async def test_a_plan_names_the_request_that_got_no_response(little: LittleCluster) -> None:
+    def time_out(_: Any) -> Mapping[str, Any]:
+        raise NoResponseError("no response within 5 s")
+
+    little.admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, time_out)
+    with pytest.raises(
+        NoResponseError, match=r"^Cannot plan the moves\. ListPartitionReassignments failed: no resp"
+    ):
+        await read_layout(little.admin, ORDERS, 5)
 
 
 def test_the_limit_applies_only_where_ktui_chooses_the_brokers() -> None:

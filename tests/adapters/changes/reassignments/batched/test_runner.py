@@ -369,9 +369,9 @@ async def test_nothing_starts_while_the_state_cannot_be_read(cluster: MovingClus
     cluster.before_request = fail
     evidence = await cluster.run(cluster.plan(TO_FOUR, TO_FOUR), ONE_AT_A_TIME)
     assert (set(failures), evidence.is_whole, cluster.throttles) == ({1}, True, {})
-    assert any(
-        "Paused: a request to the cluster failed (no response within 5s)" in r for r in cluster.reports
-    )
+    request = "ListPartitionReassignments failed: " if api is ApiKey.LIST_PARTITION_REASSIGNMENTS else ""
+    pause = f"Paused: a request to the cluster failed ({request}no response within 5s)"
+    assert any(pause in report for report in cluster.reports)
 
 
 @pytest.mark.parametrize("is_applied", [True, False], ids=["applied", "not-applied"])
