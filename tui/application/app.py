@@ -45,6 +45,7 @@ from ktui.tui.themes.saved_theme import save_theme
 from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal, unexpected_errors
 from ktui.tui.views import keys
+from ktui.tui.views.balance.running import RUNNING
 from ktui.tui.views.messages import (
     Navigate,
     NewsArrived,
@@ -394,6 +395,17 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """Say why `enter` does nothing on a row that no view has opened."""
         if not self.has_dialog:
             self.dispatch.explain_inactive_key("open")
+
+    async def action_quit(self) -> None:
+        """Exit at the user's request, after a confirmation if that would interrupt a batched reassignment."""
+        # A replay that was opened from a live console has another feed, but quitting ends that console too.
+        if self.state.feed not in RUNNING and not (self.state.settings.leads_back and RUNNING):
+            self.leave(0)
+            return
+        from ktui.tui.views.balance.quitting import QuitDialog
+
+        if not isinstance(self.screen, QuitDialog):
+            self.push_screen(QuitDialog(), lambda is_confirmed: self.leave(0) if is_confirmed else None)
 
     def action_interrupt(self) -> None:
         """Exit with the exit code for an interrupt."""

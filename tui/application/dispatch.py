@@ -75,6 +75,9 @@ class CommandHost(Protocol):
     def leave(self, code: int) -> None:
         """Exit the application with the given code."""
 
+    async def action_quit(self) -> None:
+        """Exit at the user's request, after a confirmation if that would interrupt a batched reassignment."""
+
     def leave_for_another(self) -> None:
         """Exit and signal the caller to switch to another cluster."""
 
@@ -264,7 +267,7 @@ class CommandDispatcher:
             raise CommandError(reason)
         match command.name:
             case "quit":
-                self._host.leave(0)
+                await self._host.action_quit()
             case name if argument and name in SCREENS and not SCREENS[name].takes_no_subject:
                 await self.go(SCREENS[name].location_for(argument))
             case "theme" if argument:
@@ -322,7 +325,7 @@ class CommandDispatcher:
         elif self._host.state.settings.leads_back:
             self._host.leave_for_another()
         else:
-            self._host.leave(0)
+            await self._host.action_quit()
 
     def _switch_cluster(self) -> None:
         """Leave for another cluster, unless this console is running moves: switching can close its connection."""

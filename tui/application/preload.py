@@ -19,6 +19,7 @@ MODULES: Final = (
         for view in (screen.view, screen.choice)
         if view
     ),
+    "ktui.tui.views.balance.quitting",
     "ktui.tui.views.help.view",
     "ktui.tui.views.topics.choice",
     "ktui.tui.dialogs.opening",

@@ -98,6 +98,29 @@ async def test_quitting_prints_how_to_continue_and_cancelling_ends_the_run(exit_
     assert (cluster.replica_counts(), cluster.throttles, cluster.journal()) == ([4, 4, 4, 0], {}, None)
 
 
+async def test_quitting_during_a_balance_needs_confirmation(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster, exits = UnevenCluster(), list[int]()
+    cluster.stall()
+    async with on_brokers(cluster) as ui:
+        monkeypatch.setattr(ui.app, "leave", exits.append)
+        await open_plan(ui, "Moves 3 partitions")
+        await confirm(ui)
+        await ui.until(lambda: bool(cluster.copying) and ui.app.page_stack.here.screen == "moves")
+        await ui.press("q", "q")
+        await see(ui, "throttle stays set")
+        assert "ktui partition balance --resume" in ui.text
+        await ui.press("escape")
+        assert (exits, ui.app.has_dialog) == ([], False)
+        await ui.command("quit")
+        await see(ui, "Type yes to quit")
+        await confirm(ui)
+        await ui.until(lambda: exits == [0])
+        cluster.unstall()
+        await see(ui, "Reassigned 3 partitions.")
+        await ui.command("quit")
+        assert (exits, ui.app.has_dialog) == ([0, 0], False)
+
+
 async def test_a_running_balance_keeps_the_console_on_its_cluster() -> None:
     cluster = UnevenCluster()
     cluster.stall()

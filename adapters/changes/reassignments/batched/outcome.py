@@ -16,7 +16,7 @@ from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.types import TopicPartition
 
 _MAX_REASONS: Final = 10
-_WHAT_CONTINUES: Final = (
+WHAT_CONTINUES: Final = (
     "Reassignments in progress continue on the cluster, but no more are started, and any throttle stays set."
 )
 
@@ -25,7 +25,7 @@ def interruption_text(stage: ChangeStage) -> str:
     """Return what an operation that calls `run_moves` or `abandon_moves` reports when it is interrupted."""
     if stage is ChangeStage.CHECKING:
         return "Interrupted: nothing was changed."
-    return f"Interrupted. {_WHAT_CONTINUES} {HOW_TO_CONTINUE}"
+    return f"Interrupted. {WHAT_CONTINUES} {HOW_TO_CONTINUE}"
 
 
 def finished_evidence(
@@ -54,7 +54,7 @@ def finished_evidence(
 def stopped_evidence(journal: MoveJournal, why: str, *, is_resumable: bool = True) -> ChangeEvidence:
     """Return the evidence for a run that this process had to leave unfinished. `why` is a clause."""
     count = f"{len(journal.done):,} of {format_count(len(journal.moves), 'partition')}"
-    notes = (_WHAT_CONTINUES, HOW_TO_CONTINUE) if is_resumable else ()
+    notes = (WHAT_CONTINUES, HOW_TO_CONTINUE) if is_resumable else ()
     return ChangeEvidence(None, False, unseen=f"Stopped after {count}: {why.rstrip('.')}.", notes=notes)
 
 
