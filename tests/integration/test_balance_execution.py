@@ -28,7 +28,7 @@ from ktui.adapters.sandbox.properties import server_properties
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.benchmarks.peers.tools import kafka_tools
 from tests.integration.real import NO_LIMIT, Real
-from tests.support.clients.independent import PlainZooKeeper, wait_until
+from tests.support.clients.independent import PlainZooKeeper, quorum_leader, wait_until
 from tests.support.clients.ledger import Ledger
 from tests.support.figures import Report
 from tests.support.patience import SERVER_PATIENCE_S
@@ -48,8 +48,11 @@ Assignment = Mapping[tuple[str, int], tuple[int, ...]]
 
 
 @contextmanager
-def own_cluster(mode: SandboxMode, brokers: int, folder: Path) -> Iterator[Real]:
-    sandbox = Sandbox(SandboxSpec(mode, folder / "cluster", brokers, 1, PATIENT), is_guarded=True)
+def own_cluster(
+    mode: SandboxMode, brokers: int, folder: Path, *, controllers: int = 1, version: str | None = None
+) -> Iterator[Real]:
+    spec = SandboxSpec(mode, folder / "cluster", brokers, controllers, PATIENT, kafka_version=version)
+    sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()
         yield Real.of(sandbox, folder)
@@ -217,6 +220,63 @@ def test_a_balance_survives_a_controller_change_and_kafka_rolls_it_back(tmp_path
         options = ("--bootstrap-server", real.cluster.bootstrap_servers, "--reassignment-json-file")
         subprocess.run([*tool, *options, rollback_file(real)[0], "--execute"], timeout=RUN_S, check=True)
         wait_until(lambda: assignment(real) == before, SERVER_PATIENCE_S, "the original assignment")
+
+
+@pytest.mark.zookeeper
+def test_the_oldest_kafka_is_balanced_and_its_wait_for_a_dead_broker_is_reported(tmp_path: Path) -> None:
+    pace = ("--throttle", "1M", "--max-moves", "1")
+    with own_cluster(SandboxMode.ZOOKEEPER, 3, tmp_path, version="2.4.1") as real:
+        fill(real, Ledger(real.cluster.bootstrap_servers), "orders", [[1, 2], [2, 1]] * 3, 6 * MB)
+        with running(real, "balance", *pace, "--execute") as run:
+            assert run.process.wait(RUN_S) == 0
+        sizes = bytes_on_disk(real, 3)
+        assert max(sizes) <= 1.15 * sum(sizes) / 3
+        assert (throttles(real), journals(real)) == ({}, [])
+
+        real.client.create("kept", assignment=[[1, 2], [1, 2], [1, 2]])
+        real.cluster.inject_fault(FaultAction.STOP, "broker-2")
+        wait_until(lambda: real.client.brokers() == {1, 3}, SERVER_PATIENCE_S, "broker 2 is gone")
+        moves = ("--move", "kept:0=3:2", "--move", "kept:1=3:2", "--move", "kept:2=1:3")
+        with running(real, "reassign", *moves, *pace, "--execute") as run:
+            run.wait_for("1 of 3 partitions done.*Broker 2 is down, and Kafka cannot complete 2 moves")
+            assert "Cancelled the reassignment after 1 of 3" in real.done("partition", "balance", "--cancel")
+        with running(real, "reassign", *moves[:4], *pace, "--execute") as run:
+            run.wait_for("Kafka cannot complete 2 moves")
+            real.cluster.inject_fault(FaultAction.RESTART, "broker-2")
+            assert run.process.wait(RUN_S) == 0
+        assert [assignment(real)["kept", index] for index in range(3)] == [(3, 2), (3, 2), (1, 3)]
+        assert (throttles(real), journals(real)) == ({}, [])
+
+
+@pytest.mark.kraft
+def test_a_balance_survives_a_kraft_failover_and_is_refused_without_a_quorum(tmp_path: Path) -> None:
+    with own_cluster(SandboxMode.KRAFT, 2, tmp_path, controllers=3) as real:
+        controllers = real.cluster.bootstrap_controllers or ""
+        ledger = Ledger(real.cluster.bootstrap_servers)
+        fill(real, ledger, "orders", [[1]] * 10, 20 * MB)
+        with running(
+            real, "balance", "--throttle", "500k", "--max-moves", "1", *NO_LIMIT, "--execute"
+        ) as run:
+            wait_until(
+                lambda: all(progress(real)) or run.process.poll() is not None, RUN_S, "the second move"
+            )
+            old = quorum_leader(controllers)
+            real.cluster.inject_fault(FaultAction.KILL, f"controller-{old.id}")
+            assert journals(real), "the balance ended before the failover"
+            assert run.process.wait(RUN_S) == 0
+        new = quorum_leader(controllers)
+        assert new.id != old.id
+        sizes = bytes_on_disk(real, 2)
+        assert max(sizes) <= 1.1 * sum(sizes) / 2
+        assert (throttles(real), journals(real)) == ({}, [])
+        with ledger.consuming("afterwards", ("orders",)) as stored:
+            pass
+        assert ledger.missing_from(stored) == []
+
+        real.cluster.inject_fault(FaultAction.KILL, f"controller-{new.id}")
+        refused = real.ktui("partition", "balance")
+        assert refused.returncode != 0
+        assert re.search("ListPartitionReassignments.*no active controller", refused.stderr), refused.stderr
 
 
 @pytest.mark.kraft
