@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.leaderless import leaderless_replicas
+from ktui.adapters.cluster.leaderless import has_electable_replica
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.adapters.problems.tracker import ProblemsSnapshot
@@ -92,11 +92,7 @@ def offers_unclean_election(problem: Problem, snapshot: ClusterSnapshot) -> bool
         return False
     up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
     topic = None if problem.about.topic is None else snapshot.topics.get(problem.about.topic)
-    return any(
-        problem.about.broker in (None, *replicas.assigned)
-        and not up.isdisjoint(replicas.assigned - replicas.offline)
-        for replicas in leaderless_replicas(snapshot.topics if topic is None else topic)
-    )
+    return has_electable_replica(snapshot.topics if topic is None else topic, up, problem.about.broker)
 
 
 def _wrap_and_indent(line: Line, width: int) -> Sequence[Line]:
