@@ -95,7 +95,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         known = [size for size in sizes if size is not None]
         names, now = [topic.name for topic in topics], time.time()
         warnings = [
-            (*draft.warnings, *_write_warnings(impact, now))
+            (*draft.warnings, *write_warnings(impact, now))
             for draft, impact in zip(drafts, impacts, strict=True)
         ]
         return PlanDraft(
@@ -136,7 +136,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         return combine_deletions(await gather_deletions(deletions), "topics", pending=OutcomeState.QUEUED)
 
 
-def _write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:
+def write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:
     """Yield a warning unless the topic is known to be empty, or to have had no writes for a day."""
     if impact.is_empty:
         return

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operations.delete_topics import write_warnings
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.topic_checks import TopicMissingError
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -47,7 +50,7 @@ async def delete_topics(
         operator = cluster.operator
         plans = await _plan_deletions(operator, unique_names, if_exists=if_exists)
         if target.is_dry_run:
-            return report_dry_run(plans)
+            return report_dry_run([replace(plan, warnings=_warnings(plan)) for plan in plans])
         typed = {plan.name: await _get_confirmation(plan, confirmed) for plan in plans}
         codes = []
         remaining = list(_plans_to_apply(plans, typed))
@@ -104,4 +107,10 @@ def _impact_lines(plan: ChangePlan) -> list[str]:
         f"{partitions}  RF {number(impact.replication_factor)}  "
         f"size {size_with_unit(impact.size_bytes)}  on cluster {safe(plan.cluster_id or '?')}"
     ]
-    return lines + [f"  {safe(warning)}" for warning in plan.warnings]
+    return lines + [f"  {safe(warning)}" for warning in _warnings(plan)]
+
+
+def _warnings(plan: ChangePlan) -> tuple[str, ...]:
+    """Return the plan's warnings, plus one about recent writes, which the console's dialog shows in its own way."""
+    assert plan.impact is not None
+    return (*plan.warnings, *write_warnings(plan.impact, time.time()))

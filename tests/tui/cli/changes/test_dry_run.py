@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
+import time
 from collections.abc import AsyncIterator, Callable, Coroutine
 from contextlib import asynccontextmanager
 from importlib import import_module
@@ -17,6 +18,7 @@ import pytest
 
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations import delete_topic
 from ktui.adapters.changes.registry import OPERATIONS, OPERATIONS_BY_NAME
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -27,6 +29,7 @@ from ktui.tui.cli.changes.run_change import execute_change
 from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.exits import exit_code_for
 from ktui.tui.cli.root import command_line
+from ktui.tui.cli.topics import changing
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import with_groups
@@ -158,6 +161,21 @@ def test_a_dry_run_needs_no_confirmation_or_input(
     assert output.out.startswith("Would send ")
     assert "would be blocked: Changes are disabled in read-only mode" in output.err
     assert (admin.sent, admin.link.changes) == ([], [])
+
+
+def test_a_deletion_warns_about_recent_writes_in_a_dry_run_and_in_its_prompt(
+    admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    warning = "Records were written within the last hour."
+    monkeypatch.setattr(
+        delete_topic, "fetch_last_write", AsyncMock(return_value=int(time.time() - 600) * 1000)
+    )
+    assert run("topic delete orders --dry-run") == 0
+    assert f"note: {warning}" in capsys.readouterr().err
+    monkeypatch.setattr(changing, "check_confirmed_names", lambda *_: None)  # It requires a terminal.
+    monkeypatch.setattr(changing, "prompt_line", prompt := AsyncMock(return_value="no"))
+    assert run("topic delete orders") == 3
+    assert warning in prompt.call_args.args[0]
 
 
 @pytest.mark.parametrize(
