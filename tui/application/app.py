@@ -405,7 +405,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         from ktui.tui.views.balance.quitting import QuitDialog
 
         if not isinstance(self.screen, QuitDialog):
-            self.push_screen(QuitDialog(), lambda is_confirmed: self.leave(0) if is_confirmed else None)
+            dialog = QuitDialog(is_replay=self.state.player is not None)
+            self.push_screen(dialog, lambda is_confirmed: self.leave(0) if is_confirmed else None)
 
     def action_interrupt(self) -> None:
         """Exit with the exit code for an interrupt."""

@@ -6,6 +6,7 @@ import threading
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
@@ -17,10 +18,12 @@ from ktui.adapters.changes.reassignments.batched.journal_file import open_journa
 from ktui.adapters.cluster.model import ClusterSnapshot, LogDirUsage
 from ktui.adapters.common import exit_hooks
 from ktui.tui.tty import terminal
-from ktui.tui.views.balance.running import RUNNING
+from ktui.tui.views.balance.running import RUNNING, RunningBalance
 from tests.adapters.changes.uneven_cluster import UnevenCluster
+from tests.adapters.recordings.derived.recorded_cluster import incident
 from tests.tui.harness import Console, console
-from tests.tui.scripted_feed import SilentPool
+from tests.tui.scripted_feed import ScriptedFeed, SilentPool
+from tests.tui.views.test_replay import replay
 
 
 @pytest.fixture(autouse=True)
@@ -119,6 +122,24 @@ async def test_quitting_during_a_balance_needs_confirmation(monkeypatch: pytest.
         await see(ui, "Reassigned 3 partitions.")
         await ui.command("quit")
         assert (exits, ui.app.has_dialog) == ([0, 0], False)
+
+
+@pytest.mark.parametrize("is_running", [True, False], ids=["running", "idle"])
+async def test_quitting_from_a_replay_asks_if_the_live_console_is_running_a_balance(
+    is_running: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    incident(tmp_path / "r")
+    live_feed, exits = ScriptedFeed(), list[int]()
+    if is_running:
+        monkeypatch.setitem(RUNNING, live_feed, RunningBalance("Balancing disks"))
+    async with replay(tmp_path / "r", leads_back=True) as ui:
+        monkeypatch.setattr(ui.app, "leave", exits.append)
+        await ui.command("quit")
+        if is_running:
+            await see(ui, "return to the live console")
+            assert exits == []
+            await confirm(ui)
+        await ui.until(lambda: exits == [0])
 
 
 async def test_a_running_balance_keeps_the_console_on_its_cluster() -> None:
