@@ -227,6 +227,17 @@ async def test_each_refusal_of_a_creation_is_its_own_sentence(
     assert phases(paths) == [("intent", None), ("result", "refused")]
 
 
+async def test_a_validation_that_times_out_says_so_and_keeps_the_error_class(
+    admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def time_out(*_: object, **__: object) -> ChangeResult:
+        raise ConnectionLostError("no response within 5 s")
+
+    monkeypatch.setattr(admin, "create", time_out)
+    with pytest.raises(ConnectionLostError, match=r"^Cannot validate the change: no response within 5 s$"):
+        await operator_of().validate(CreateTopic("orders", 1, 1))
+
+
 async def test_a_dry_run_changes_nothing_and_tells_what_would_be(
     admin: FakeAdmin, operator_of: Make, paths: ChangePaths
 ) -> None:
