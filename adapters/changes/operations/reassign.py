@@ -512,7 +512,7 @@ def _down_broker_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
         count = sum(not set(down).isdisjoint(new) for new in change.moves.values())
         named = brokers_with_verb(down).capitalize()
         yield f"{named} down: replicas of {format_count(count, 'partition')} will stay there, out of sync."
-        yield "Kafka may not complete the reassignment of a partition until all replicas that it keeps are in sync."
+        yield "Kafka might not complete those reassignments until the replicas there are back in sync."
 
 
 def _throttle_suffix(change: Reassign) -> str:

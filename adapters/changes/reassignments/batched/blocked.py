@@ -61,11 +61,11 @@ class BlockedMoves:
         awaited = set().union(*self._awaited.values())
         if down := sorted(awaited - self._up):
             count = sum(not brokers <= self._up for brokers in self._awaited.values())
-            start, drain = ("the broker", "it") if len(down) == 1 else ("the brokers", "each")
+            start, gone = ("the broker", "it") if len(down) == 1 else ("the brokers", "a broker")
             return (
                 f"{brokers_with_verb(down).capitalize()} down, and Kafka cannot complete "
-                f"{format_count(count, 'move')} until the replicas there are in sync. Start {start}, or run "
-                f"{CANCEL_COMMAND} and drain {drain} first."
+                f"{format_count(count, 'move')} until the replicas there are in sync. Start {start}. If {gone} is "
+                f"gone permanently, run {CANCEL_COMMAND}, then drain that broker."
             )
         return (
             f"Kafka cannot complete {format_count(len(self._awaited), 'move')} until the existing replicas on "

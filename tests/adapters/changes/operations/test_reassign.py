@@ -158,7 +158,7 @@ async def test_the_plan_names_a_broker_that_is_down_and_stays(
     del admin.brokers[2]
     warnings = (await operator.plan(Reassign({ORDERS: (2,), OTHERS: (1,)}))).warnings
     assert "Broker 2 is down: replicas of 1 partition will stay there, out of sync." in warnings
-    assert any(warning.startswith("Kafka may not complete the reassignment") for warning in warnings)
+    assert any(warning.startswith("Kafka might not complete those reassignments") for warning in warnings)
 
 
 def silent(_request: Any) -> Any:

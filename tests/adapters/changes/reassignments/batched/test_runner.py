@@ -257,8 +257,8 @@ async def test_moves_that_wait_for_a_dead_broker_are_reported_and_free_their_slo
     evidence = await cluster.run(moves, ONE_AT_A_TIME)
     report = (
         "Reassigning: 1 of 3 partitions done, 2.9 KiB of 2.9 KiB, time left unknown. Broker 2 is down, and Kafka "
-        "cannot complete 2 moves until the replicas there are in sync. Start the broker, or run ktui partition "
-        "balance --cancel and drain it first."
+        "cannot complete 2 moves until the replicas there are in sync. Start the broker. If it is gone "
+        "permanently, run ktui partition balance --cancel, then drain that broker."
     )
     assert seen == [(report, True)]
     assert (evidence.done, cluster.throttles) == ("Reassigned 3 partitions.", {})
@@ -279,6 +279,27 @@ async def test_a_move_that_keeps_a_dead_replica_holds_its_slot_while_it_copies(
     cluster.on_start = restart_after_second
     await cluster.run(moves, ONE_AT_A_TIME)
     assert copied == [True]
+
+
+async def test_a_waiting_move_is_throttled_again_if_its_new_replica_leaves_the_isr(
+    cluster: MovingCluster,
+) -> None:
+    moves = plan_with_broker_2_dead(cluster, KEEPING_TWO)
+    throttled: list[str | None] = []
+
+    def on_tick() -> None:
+        if cluster.ticks in (10, 20):
+            throttled.append(cluster.throttles.get("orders", {}).get(FOLLOWER_REPLICAS))
+        if cluster.ticks == 10:
+            cluster.stop(4)
+            cluster.edit(FIRST, isr=(1,))
+        elif cluster.ticks == 20:
+            cluster.restart(2)
+            cluster.restart(4)
+
+    cluster.on_tick = on_tick
+    evidence = await cluster.run(moves)
+    assert (throttled, evidence.is_whole, cluster.throttles) == ([None, "0:4"], True, {})
 
 
 async def test_a_replica_that_falls_behind_during_the_run_keeps_the_slot(cluster: MovingCluster) -> None:
