@@ -47,7 +47,8 @@ class Ran:
 
 def at_once(lines: Iterable[str]) -> Words:
     """Runs these lines of the shell side by side, each into a file of its own; fails if any part of one fails."""
-    started = "".join(f"{line} >{number} & all+=($!); " for number, line in enumerate(lines))
+    # Without the subshell, `wait` ignores `pipefail` for a pipeline that has already ended.
+    started = "".join(f"( {line} ) >{number} & all+=($!); " for number, line in enumerate(lines))
     return "bash", "-o", "pipefail", "-c", started + 'for one in "${all[@]}"; do wait "$one" || exit; done'
 
 

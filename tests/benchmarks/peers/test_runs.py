@@ -16,4 +16,5 @@ def test_all_lines_together_give_the_answer() -> None:
     [("echo nothing", "wrong answer"), ("(echo found; exit 3) | cat", "failed with 3")],
 )
 def test_one_line_that_goes_wrong_leaves_no_figure(second: str, told: str) -> None:
-    assert run(Command(at_once(["echo found", second]), "^found$", 2)) == told
+    slower = "(sleep 0.1; echo found)"  # The second line then ends before the shell waits for it.
+    assert run(Command(at_once([slower, second]), "^found$", 2)) == told
