@@ -35,6 +35,7 @@ from ktui.adapters.changes.reassignments.batched.runner import run_moves
 from ktui.adapters.changes.reassignments.completion import explain_misplaced, wait_for_reassignments
 from ktui.adapters.changes.reassignments.copy_size import copy_warnings
 from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
+from ktui.adapters.changes.reassignments.fewer_replicas import check_fewer_replicas
 from ktui.adapters.changes.reassignments.hidden_replicas import HiddenReplicasWarning, check_hidden_replicas
 from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle, involved_brokers
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
@@ -107,6 +108,8 @@ class Reassign(Change):
     rollback_path: Path | None = None
     journal: MoveJournal | None = None
     """The batched run that applying the plan starts, if the moves per broker are limited."""
+    ignores_min_isr: bool = False
+    """Whether to remove replicas even if brokers then reject every write with acks=all."""
 
 
 class ReassignOperation(Operation[Reassign]):
@@ -187,7 +190,8 @@ class ReassignOperation(Operation[Reassign]):
             if len(change.moves) > MAX_REASSIGNED_PARTITIONS
             else (word for move in moves for word in ("--move", move))
         )
-        return ("partition", "reassign", *assignments, *throttle, *pace, "--execute")
+        override = ("--ignore-min-isr",) if change.ignores_min_isr else ()
+        return ("partition", "reassign", *assignments, *throttle, *pace, *override, "--execute")
 
     def kafka_command_args(self, change: Reassign) -> tuple[str, ...]:
         throttle = () if change.throttle is None else ("--throttle", str(change.throttle))
@@ -212,6 +216,7 @@ class ReassignOperation(Operation[Reassign]):
         )
         busy = frozenset() if running is UNKNOWN else involved_brokers(running.values())
         original = original_replicas(current, unknown_to_none(running) or {})
+        min_isr_warnings, refusals = await check_fewer_replicas(context, original, change.moves)
         return PlanDraft(
             await _with_files(context, replace(change, before=current), original),
             request="AlterPartitionReassignments: "
@@ -230,9 +235,11 @@ class ReassignOperation(Operation[Reassign]):
                 ),
                 *(() if change.placement is None else change.placement.notes),
                 *_plan_warnings(change, current, running),
+                *min_isr_warnings,
                 *_down_broker_warnings(change, down),
                 *_throttle_warnings(change, _involved_brokers(change, current), throttled, busy),
             ),
+            refusals=() if change.ignores_min_isr else refusals,
             disks=() if change.placement is None else change.placement.brokers,
         )
 

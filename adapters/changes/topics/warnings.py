@@ -58,22 +58,26 @@ def _create_warnings(
         )
     elif factor is not None and factor < _SAFE_REPLICAS and len(live_brokers) >= _SAFE_REPLICAS:
         yield f"Replication factor {factor} is below {_SAFE_REPLICAS}, the usual value for important data."
-    if factor is not None and min_isr is not None:
-        if min_isr > factor and is_strict is not False:
-            yield (
-                f"min.insync.replicas ({min_isr}) exceeds the replication factor ({factor}): acks=all writes "
-                + ("would always fail." if is_strict else "may always fail on this server.")
-            )
-        elif min_isr >= factor > 1:
-            yield (
-                f"min.insync.replicas {'equals' if min_isr == factor else 'exceeds'} the replication factor "
-                f"({factor}): acks=all writes will fail if one broker goes down."
-            )
+    if factor and min_isr and (warning := min_isr_warning(factor, min_isr, is_strict=is_strict)):
+        yield warning
     unknown = sorted({broker for row in spec.assignment or () for broker in row} - set(live_brokers))
     if unknown:
         yield f"The replica assignment uses unavailable brokers: {brokers_with_verb(unknown)} not up."
     if "." in spec.name and "_" in spec.name:
         yield "The name contains both '.' and '_', which can collide in Kafka's metric names."
+
+
+def min_isr_warning(factor: int, min_isr: int, *, is_strict: bool | None) -> str | None:
+    """Return a warning if the min ISR leaves no replica to spare. `is_strict` comes from `min_isr_strictness`."""
+    if min_isr > factor and is_strict is not False:
+        outcome = "would always fail" if is_strict else "may always fail on this server"
+        return f"min.insync.replicas ({min_isr}) exceeds the replication factor ({factor}): acks=all writes {outcome}."
+    if min_isr >= factor > 1:
+        return (
+            f"min.insync.replicas {'equals' if min_isr == factor else 'exceeds'} the replication factor "
+            f"({factor}): acks=all writes will fail if one broker goes down."
+        )
+    return None
 
 
 def delete_warnings(

@@ -74,6 +74,7 @@ class FakeAdmin:
     """Behaves as scripted; `sent` holds the changes that reached it."""
 
     mode: Mode = Mode.KRAFT
+    release: str | None = None
     cluster_id: str | None = "cluster-a"
     brokers: dict[int, str] = field(default_factory=lambda: dict(BROKERS))
     dead: set[int] = field(default_factory=set)
@@ -108,7 +109,7 @@ class FakeAdmin:
         return self.client
 
     async def identity(self) -> ClusterInfo:
-        return ClusterInfo(self.cluster_id, self.mode, self.brokers, "broker 1 (one:9092)")
+        return ClusterInfo(self.cluster_id, self.mode, self.brokers, "broker 1 (one:9092)", self.release)
 
     async def authorized_operations(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
         return self.granted.get((kind, name))

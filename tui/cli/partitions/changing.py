@@ -93,6 +93,7 @@ def handle_reassign(target: ConnectionConfig, given: dict[str, Any]) -> None:
             is_real=executes,
             waits=waits,
             moves_per_broker=change.moves_per_broker,
+            ignores_min_isr=given.get("ignore_min_isr", False),
         )
     )
 
@@ -105,6 +106,7 @@ async def reassign(
     is_real: bool,
     waits: bool,
     moves_per_broker: int | None = None,
+    ignores_min_isr: bool = False,
 ) -> int:
     """Show the reassignment plan, or start the reassignment if `is_real` is set. With `waits`, wait until it
     finishes.
@@ -127,6 +129,7 @@ async def reassign(
             placement=placement,
             moves_per_broker=moves_per_broker,
             limit=wanted.limit,
+            ignores_min_isr=ignores_min_isr,
         )
         try:
             if not is_real:

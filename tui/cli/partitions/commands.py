@@ -58,6 +58,11 @@ reassign = ChangeCommand(
     runs="partitions.changing.handle_reassign",
     besides=(
         click.Option(
+            ["--ignore-min-isr"],
+            is_flag=True,
+            help="Remove replicas even if brokers then reject every write with acks=all.",
+        ),
+        click.Option(
             ["--execute", "is_real"],
             is_flag=True,
             help="Start the reassignment instead of only showing the plan.",

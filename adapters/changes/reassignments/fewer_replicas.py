@@ -1,0 +1,76 @@
+"""Checks a reassignment that removes replicas against each topic's `min.insync.replicas`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.topics.warnings import min_isr_warning
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.placement.model import Replicas
+
+_MIN_ISR: Final = "min.insync.replicas"
+_MAX_NAMED_TOPICS: Final = 3
+
+
+async def check_fewer_replicas(
+    context: PlanContext, before: Mapping[TopicPartition, Replicas], after: Mapping[TopicPartition, Replicas]
+) -> tuple[tuple[str, ...], tuple[GuardRefusal, ...]]:
+    """Return the warnings for topics that lose replicas, and a refusal if that stops all writes with acks=all."""
+    factors: dict[str, int] = {}
+    for (topic, index), replicas in after.items():
+        if len(replicas) < len(before[topic, index]):
+            factors[topic] = min(len(replicas), factors.get(topic, len(replicas)))
+    if not factors:
+        return (), ()
+    reading = best_effort(_read_min_isrs(context.admin, factors), within_s=context.target.timeout_s)
+    min_isrs = unknown_to_none(await reading) or {}
+    releases = [context.identity.release, *(broker.version for broker in context.snapshot.brokers)]
+    is_strict = min_isr_strictness(releases)
+    topics_by_warning: dict[str, list[str]] = {}
+    for topic, factor in factors.items():
+        if warning := _warning(factor, min_isrs.get(topic), is_strict):
+            topics_by_warning.setdefault(warning, []).append(topic)
+    warnings = tuple(f"{_format_names(topics)}: {warning}" for warning, topics in topics_by_warning.items())
+    stopped = [topic for topic, min_isr in min_isrs.items() if is_strict and min_isr > factors[topic]]
+    if not stopped:
+        return warnings, ()
+    reason = (
+        f"Nothing was reassigned: every acks=all write to {_format_names(stopped)} would fail. Lower {_MIN_ISR} "
+        "first, or pass --ignore-min-isr to partition reassign."
+    )
+    return warnings, (GuardRefusal(GuardName.MIN_ISR, reason),)
+
+
+def _warning(factor: int, min_isr: int | None, is_strict: bool | None) -> str | None:
+    if min_isr is None:
+        return f"{_MIN_ISR} is unknown, so acks=all writes may fail with a replication factor of {factor}."
+    warning = min_isr_warning(factor, min_isr, is_strict=is_strict)
+    if warning is None and factor == 1:
+        return "with one replica, a broker restart takes a partition offline, and a disk failure loses its records."
+    return warning
+
+
+async def _read_min_isrs(admin: AdminClient, topics: Collection[str]) -> dict[str, int]:
+    """Return the min ISR of each topic whose configs the principal may read."""
+    describe = partial(describe_topic_configs, names=list(topics), keys=[_MIN_ISR])
+    texts = {
+        topic: configs[_MIN_ISR].value or ""
+        for topic, configs in (await admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe)).items()
+        if not isinstance(configs, RequestError) and _MIN_ISR in configs
+    }
+    return {topic: int(text) for topic, text in texts.items() if text.isdecimal()}
+
+
+def _format_names(topics: list[str]) -> str:
+    more = len(topics) - _MAX_NAMED_TOPICS
+    return ", ".join(topics[:_MAX_NAMED_TOPICS]) + (f" and {more:,} more" if more > 0 else "")

@@ -1,0 +1,61 @@
+"""A lower replication factor is checked against min.insync.replicas."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.common.errors import GuardError
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_cluster import LittleCluster
+
+
+def given(admin: FakeAdmin, release: str | None, min_isr: int | None) -> None:
+    admin.put("orders", ((1, 2, 3),))
+    admin.release = release
+    LittleCluster(admin).topics["orders"] = {"min.insync.replicas": str(min_isr)} if min_isr else {}
+
+
+@pytest.mark.parametrize(
+    ("release", "min_isr", "replicas", "expected"),
+    [
+        ("4.4", 2, (1, 2), "if one broker goes down"),
+        ("3.6", 2, (1, 2), "if one broker goes down"),
+        ("4.4", 2, (1,), "with one replica"),
+        (None, 2, (1,), "may always fail"),
+        ("4.4", None, (1, 2), "unknown"),
+        ("4.4", 1, (1, 2), None),
+        ("3.6", 3, (3, 2, 1), None),
+    ],
+)
+async def test_warns_without_refusing(
+    admin: FakeAdmin,
+    operator_of: Callable[..., ChangeExecutor],
+    release: str | None,
+    min_isr: int | None,
+    replicas: tuple[int, ...],
+    expected: str | None,
+) -> None:
+    given(admin, release, min_isr)
+    plan = await operator_of().plan(Reassign({("orders", 0): replicas}))
+    warning = "".join(text for text in plan.warnings if text.startswith("orders: "))
+    assert expected in warning if expected else not warning
+    assert not plan.refusals
+
+
+async def test_stopping_all_writes_needs_the_override(
+    admin: FakeAdmin, operator_of: Callable[..., ChangeExecutor]
+) -> None:
+    given(admin, "3.6", 2)
+    operator, change = operator_of(), Reassign({("orders", 0): (1,)})
+    with pytest.raises(GuardError, match="--ignore-min-isr"):
+        await operator.apply(await operator.plan(change), typed="yes")
+    assert admin.topics["orders"].partitions[0].replicas == (1, 2, 3)
+    plan = await operator.plan(replace(change, ignores_min_isr=True))
+    assert "--ignore-min-isr" in plan.command
+    assert (await operator.apply(plan, typed="yes")).is_done
+    assert admin.topics["orders"].partitions[0].replicas == (1,)
