@@ -1,4 +1,4 @@
-"""`PartitionReader`: the one way to fetch records outside the tail and the metadata log."""
+"""`PartitionReader` and its `Fetcher`: the one way to fetch records outside the tail and the metadata log."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap, unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode, ThrottledError
-from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, fetch_error
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch_error, fetch_topics
 from ktui.adapters.client.requests.fetch_wire import (
     FetchedPartition,
     FetchOptions,
-    FetchResponse,
     PartitionFetch,
+    TopicFetch,
 )
-from ktui.adapters.client.requests.list_offsets import local_partitions
+from ktui.adapters.client.requests.list_offsets import local_topic_partitions
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.cluster.topics import Topic
@@ -99,10 +99,11 @@ class PartitionReader:
         self.topic = FetchedTopic(topic.name, topic.id)
         self.partitions = range(topic.partition_count if isinstance(topic, Topic) else len(topic.partitions))
         self._client = client
-        self._leaders = LeaderMap([topic])
+        self._fetcher = Fetcher(
+            client, [topic], read_committed=read_committed, max_throttle_s=max_throttle_s, retry=retry
+        )
+        self._leaders = self._fetcher.leaders
         self._read_committed = read_committed
-        self._max_throttle_s = max_throttle_s
-        self._retry = retry
 
     @classmethod
     async def open(cls, client: KafkaClient, name: str, *, read_committed: bool) -> PartitionReader:
@@ -154,52 +155,83 @@ class PartitionReader:
 
         Only the first partition of a request may exceed the limits (KIP-74), so the others can come back empty.
         """
+        wanted = {(self.topic.name, partition): offset for partition, offset in offsets.items()}
+        results = await self._fetcher.fetch(wanted, partition_bytes, total_bytes)
+        return {partition: result for (_, partition), result in results.items()}
+
+    def _topic_partitions(self, partitions: Iterable[int]) -> list[TopicPartition]:
+        """Pair each partition index with the topic's name."""
+        return [(self.topic.name, partition) for partition in partitions]
+
+
+class Fetcher:
+    """The fetching half of `PartitionReader`, with the same guarantees, for any number of topics."""
+
+    def __init__(
+        self,
+        client: KafkaClient,
+        topics: Sequence[TopicDescription | Topic],
+        *,
+        read_committed: bool,
+        max_throttle_s: float = MAX_THROTTLE_S,
+        retry: RetryPolicy | None = None,
+    ) -> None:
+        self.leaders = LeaderMap(topics)
+        self._ids = {topic.name: topic.id for topic in topics}
+        self._client = client
+        self._read_committed = read_committed
+        self._max_throttle_s = max_throttle_s
+        self._retry = retry
+
+    async def fetch(
+        self, offsets: Mapping[TopicPartition, int], partition_bytes: int, total_bytes: int
+    ) -> dict[TopicPartition, RecordSet | AdapterError]:
+        """Fetch from these offsets with one request per leader, and return a record set or an error for each."""
         options = FetchOptions(0, total_bytes, self._read_committed)
+
+        def entry(topic: str, indexes: Sequence[int]) -> TopicFetch:
+            partitions = [PartitionFetch(index, offsets[topic, index], partition_bytes) for index in indexes]
+            return TopicFetch(topic, self._ids[topic], partitions)
 
         async def send(
             link: Link, led: Mapping[str, Sequence[int]]
         ) -> dict[TopicPartition, RecordSet | AdapterError]:
-            """Fetch one leader's partitions, and return a record set or an error for each."""
-            wanted = [
-                PartitionFetch(index, offsets[index], partition_bytes) for index in led[self.topic.name]
-            ]
-            response = await self._fetch_within_quota(link, wanted, options)
+            data, parts = await self._fetch_within_quota(
+                link, [entry(*item) for item in led.items()], options
+            )
             sets = {
-                part.partition: self._parse_record_set(response.data, part, offsets[part.partition])
-                for part in response.parts
-                if part.partition in offsets
+                key: self._parse_record_set(data, key[0], part, offsets[key])
+                for key, part in parts.items()
+                if key in offsets
             }
-            if not any(part.end > part.start for part in response.parts):
+            if not any(part.end > part.start for part in parts.values()):
                 sets.update(await self._find_gaps(link, sets))
-            return {(self.topic.name, partition): result for partition, result in sets.items()}
+            return sets
 
-        results = await self._client.on_leaders(
-            ApiKey.FETCH, self._topic_partitions(offsets), send, self._leaders, retry=self._retry
-        )
-        return {partition: result for (_, partition), result in results.items()}
+        return await self._client.on_leaders(ApiKey.FETCH, offsets, send, self.leaders, retry=self._retry)
 
     async def _fetch_within_quota(
-        self, link: Link, wanted: Sequence[PartitionFetch], options: FetchOptions
-    ) -> FetchResponse:
+        self, link: Link, wanted: Sequence[TopicFetch], options: FetchOptions
+    ) -> tuple[bytes, Mapping[TopicPartition, FetchedPartition]]:
         """Repeat a fetch while it is throttled: a broker then responds with a throttle time and no partitions."""
         loop = asyncio.get_running_loop()
         deadline = loop.time() + self._max_throttle_s
         while True:
             try:
-                response = await fetch(link, self.topic, wanted, options)
+                response, parts = await fetch_topics(link, wanted, options)
             except ThrottledError as error:  # The connection is still muted after an earlier fetch.
                 throttle_s = error.throttle_s
             else:
                 if response.parts or response.throttle_ms <= 0:
-                    return response
+                    return response.data, parts
                 throttle_s = response.throttle_ms / 1000
             if loop.time() + throttle_s > deadline:
                 raise ThrottledError(throttle_s)
             await asyncio.sleep(throttle_s)
 
     async def _find_gaps(
-        self, link: Link, sets: Mapping[int, RecordSet | AdapterError]
-    ) -> dict[int, RecordSet]:
+        self, link: Link, sets: Mapping[TopicPartition, RecordSet | AdapterError]
+    ) -> dict[TopicPartition, RecordSet]:
         """Find the partitions of an empty response that have no records left to read, and return them marked as gaps.
 
         A leader returns the next batch from its disk whatever its size, so an empty response means that there
@@ -216,15 +248,17 @@ class PartitionReader:
         if not empty:
             return {}
         offsets = {partition: record_set.offset for partition, record_set in empty.items()}
-        local = await local_partitions(link, self.topic.name, offsets)
+        local = await local_topic_partitions(link, offsets)
         return {partition: empty[partition]._replace(is_gap=True) for partition in local}
 
-    def _parse_record_set(self, data: bytes, part: FetchedPartition, offset: int) -> RecordSet | AdapterError:
+    def _parse_record_set(
+        self, data: bytes, topic: str, part: FetchedPartition, offset: int
+    ) -> RecordSet | AdapterError:
         """Build a `RecordSet` from one partition of a Fetch response, or return the partition's error."""
         if part.error == ErrorCode.OFFSET_OUT_OF_RANGE:
-            return OffsetOutOfRangeError(self.topic.name, part.partition, offset)
+            return OffsetOutOfRangeError(topic, part.partition, offset)
         if part.error:
-            return fetch_error(self.topic.name, part.error)
+            return fetch_error(topic, part.error)
         try:
             batches = parse_batches(data, part.start, part.end)
         except ProtocolError as error:
@@ -233,10 +267,6 @@ class PartitionReader:
         visible = [batch for batch in batches if not aborted.hides(batch)]
         end = part.last_stable if self._read_committed and part.last_stable >= 0 else part.high_watermark
         return RecordSet(offset, data, batches, visible, part, end)
-
-    def _topic_partitions(self, partitions: Iterable[int]) -> list[TopicPartition]:
-        """Pair each partition index with the topic's name."""
-        return [(self.topic.name, partition) for partition in partitions]
 
 
 def _readable_range(

@@ -2,14 +2,14 @@
 
 No request returns the timestamp of an offset, so the batch there is fetched. In one Fetch, only the first
 partition is guaranteed a batch above the size limit (KIP-74), and only one is read from tiered storage.
-Partitions that come back empty are therefore fetched again, each in its own request.
+Partitions that come back empty are therefore fetched again: first together, with a higher limit, and then one by one.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.python_reader import read_plain_records
@@ -17,8 +17,9 @@ from ktui.adapters.client.batches.record_batch import HEADER_BYTES, RecordBatch
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.protocol.compression import decompress
 from ktui.adapters.client.protocol.error_codes import ThrottledError
-from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
-from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, Fetcher, RecordSet
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -49,6 +50,8 @@ FirstRecords = dict[PartitionOffset, FirstRecord]
 
 _PARTITION_BYTES: Final = 2_048
 """The fetch size for each partition after the first. It fits small batches and wastes little on large ones."""
+_FULL_BATCH_BYTES: Final = 20_480
+"""The fetch size of the second attempt. It fits a full batch of the Java producer (`batch.size` is 16 KiB)."""
 _SKIP_ABORTED_BYTES: Final = 1 << 20
 """The fetch size while skipping aborted records. A transaction may hold gigabytes."""
 _MAX_ABORTED_FETCHES: Final = 16
@@ -79,106 +82,119 @@ async def read_first_records(
     return found
 
 
+class _FetchMode(NamedTuple):
+    """The options of a fetch. Partitions with equal options share a request."""
+
+    reads_committed: bool = False
+    """Whether to omit aborted records, which may be all that remains."""
+    aborted_fetches: int = 0
+    """The number of earlier responses that held only aborted records."""
+    empty_fetches: int = 0
+    """The number of earlier responses that held nothing, because the batch was too large or in tiered storage."""
+
+    @property
+    def partition_bytes(self) -> int:
+        if self.aborted_fetches:
+            return _SKIP_ABORTED_BYTES
+        return _FULL_BATCH_BYTES if self.empty_fetches == 1 else _PARTITION_BYTES
+
+    @property
+    def max_partitions(self) -> int:
+        if self.empty_fetches > 1:
+            return 1
+        return min(_PARTITIONS_PER_FETCH, _RESPONSE_BYTES // self.partition_bytes)
+
+
+class _Search(NamedTuple):
+    """The next fetch in the search for the first record at `position`."""
+
+    position: PartitionOffset
+    offset: int
+    mode: _FetchMode = _FetchMode()
+
+
 async def _read_into(
     found: FirstRecords, client: KafkaClient, topics: TopicMap, positions: Sequence[PartitionOffset]
 ) -> None:
     """Fetch the first record at each position, with any follow-up fetches, and add the results to `found`."""
-    requests = [
-        _FetchRequest(topic, {position: position.offset for position in chunk})
-        for name, wanted in _group_by_topic(positions).items()
-        if (topic := topics.get(name)) is not None
-        for chunk in _split_into_requests(wanted)
+    searches = [_Search(position, position.offset) for position in positions if topics.get(position.topic)]
+    while searches:
+        requests, searches = _split_into_requests(searches), []
+        for start in range(0, len(requests), _CONCURRENT_FETCHES):
+            batch = requests[start : start + _CONCURRENT_FETCHES]
+            fetches = (_fetch_first_records(client, topics, request, found) for request in batch)
+            for result in await asyncio.gather(*fetches, return_exceptions=True):
+                if isinstance(result, BaseException):
+                    raise result
+                searches += result
+
+
+def _split_into_requests(searches: Iterable[_Search]) -> list[Sequence[_Search]]:
+    """Pack the searches into requests of bounded size that have one mode, and no partition twice."""
+    repeats: Counter[tuple[_FetchMode, TopicPartition]] = Counter()
+    compatible: defaultdict[tuple[_FetchMode, int], list[_Search]] = defaultdict(list)
+    for search in searches:
+        key = search.mode, search.position[:2]
+        compatible[search.mode, repeats[key]].append(search)
+        repeats[key] += 1
+    return [
+        together[start : start + mode.max_partitions]
+        for (mode, _), together in compatible.items()
+        for start in range(0, len(together), mode.max_partitions)
     ]
-    while requests:
-        batch, requests = requests[:_CONCURRENT_FETCHES], requests[_CONCURRENT_FETCHES:]
-        results = await asyncio.gather(
-            *(_fetch_first_records(client, request, found) for request in batch), return_exceptions=True
-        )
-        for result in results:
-            if isinstance(result, BaseException):
-                raise result
-            requests += result
-
-
-class _FetchRequest(NamedTuple):
-    """A pending fetch of first records from the partitions of one topic."""
-
-    topic: Topic
-    offsets: Mapping[PartitionOffset, int]
-    """The offset to fetch from for each requested position. No partition appears twice."""
-    reads_committed: bool = False
-    """Whether to omit aborted records, which may be all that remains."""
-    ahead: int = 0
-    """The number of earlier responses that held only aborted records."""
-
-
-def _group_by_topic(positions: Iterable[PartitionOffset]) -> Mapping[str, list[PartitionOffset]]:
-    found: defaultdict[str, list[PartitionOffset]] = defaultdict(list)
-    for position in positions:
-        found[position.topic].append(position)
-    return found
-
-
-def _split_into_requests(positions: Sequence[PartitionOffset]) -> Iterable[Sequence[PartitionOffset]]:
-    """Split the positions into batches in which no partition appears twice."""
-    by_partition: defaultdict[int, list[PartitionOffset]] = defaultdict(list)
-    for position in positions:
-        by_partition[position.partition].append(position)
-    for index in range(max(map(len, by_partition.values()))):
-        chunk = [
-            same_partition[index] for same_partition in by_partition.values() if index < len(same_partition)
-        ]
-        yield from (
-            chunk[start : start + _PARTITIONS_PER_FETCH]
-            for start in range(0, len(chunk), _PARTITIONS_PER_FETCH)
-        )
 
 
 async def _fetch_first_records(
-    client: KafkaClient, request: _FetchRequest, found: FirstRecords
-) -> list[_FetchRequest]:
-    """Add the results of one fetch to `found`, and return the fetches that must follow."""
-    topic, offsets, committed, ahead = request
-    reader = PartitionReader(client, topic, read_committed=committed, max_throttle_s=BRIEF_THROTTLE_S)
-    wanted = {position.partition: offset for position, offset in offsets.items()}
-    results = await reader.fetch_many(
-        wanted, _SKIP_ABORTED_BYTES if ahead else _PARTITION_BYTES, _RESPONSE_BYTES
-    )
-    follow_ups: list[_FetchRequest] = []
-    in_ended_transaction: dict[PartitionOffset, int] = {}
-    for position in offsets:
-        part = results[position.partition]
+    client: KafkaClient, topics: TopicMap, request: Sequence[_Search], found: FirstRecords
+) -> list[_Search]:
+    """Add the results of one fetch to `found`, and return the searches that must continue."""
+    mode = request[0].mode
+    offsets = {search.position[:2]: search.offset for search in request}
+    fetched = list(filter(None, map(topics.get, {topic for topic, _ in offsets})))
+    fetcher = Fetcher(client, fetched, read_committed=mode.reads_committed, max_throttle_s=BRIEF_THROTTLE_S)
+    results = await fetcher.fetch(offsets, mode.partition_bytes, _RESPONSE_BYTES)
+    follow_ups: list[_Search] = []
+    for search in request:
+        position = search.position
+        part = results[position[:2]]
         if isinstance(part, AuthorizationError):
             found[position] = FirstRecord(position.offset, None, None)
         if isinstance(part, RequestError) and not isinstance(part, ThrottledError):
             continue
         if isinstance(part, AdapterError):
             raise part
-        try:
-            record = _find_first_record(part.data, part.visible, position.offset)
-        except (ProtocolError, NotSupportedError):
-            found[position] = FirstRecord(position.offset, None, part.header.last_stable)
-            continue
-        if (
-            record is not None
-            and not committed
-            and _is_in_ended_transaction(part.visible, record[0], part.header.last_stable)
-        ):
-            in_ended_transaction[position] = offsets[position]
-        elif record is not None:
-            found[position] = FirstRecord(*record, part.header.last_stable)
-        elif part.next_offset >= part.header.high_watermark:
-            found[position] = FirstRecord(part.header.high_watermark, None, part.header.last_stable)
-        elif committed and part.next_offset >= part.header.last_stable:
-            follow_ups.append(_FetchRequest(topic, {position: part.header.last_stable}))
-        elif ahead == _MAX_ABORTED_FETCHES:
-            found[position] = FirstRecord(part.next_offset, None, part.header.last_stable)
-        elif part.batches or len(offsets) > 1:
-            aborted_fetches = ahead + 1 if committed and part.batches else ahead
-            follow_ups.append(_FetchRequest(topic, {position: part.next_offset}, committed, aborted_fetches))
-    if in_ended_transaction:
-        follow_ups.append(_FetchRequest(topic, in_ended_transaction, reads_committed=True))
+        outcome = _advance(search, part, was_alone=len(request) == 1)
+        if isinstance(outcome, FirstRecord):
+            found[position] = outcome
+        elif outcome is not None:
+            follow_ups.append(outcome)
     return follow_ups
+
+
+def _advance(search: _Search, part: RecordSet, *, was_alone: bool) -> FirstRecord | _Search | None:
+    """Return the result of a search, or its next fetch, or None if the partition cannot be read now."""
+    position, offset, mode = search
+    stable, end = part.header.last_stable, part.header.high_watermark
+    try:
+        record = _find_first_record(part.data, part.visible, position.offset)
+    except (ProtocolError, NotSupportedError):
+        return FirstRecord(position.offset, None, stable)
+    if record is not None:
+        if not mode.reads_committed and _is_in_ended_transaction(part.visible, record[0], stable):
+            return _Search(position, offset, mode._replace(reads_committed=True))
+        return FirstRecord(*record, stable)
+    if part.next_offset >= end:
+        return FirstRecord(end, None, stable)
+    if mode.reads_committed and part.next_offset >= stable:
+        return _Search(position, stable)
+    if mode.aborted_fetches == _MAX_ABORTED_FETCHES:
+        return FirstRecord(part.next_offset, None, stable)
+    if not part.batches:
+        retry = mode._replace(empty_fetches=mode.empty_fetches + 1)
+        return None if was_alone else _Search(position, offset, retry)
+    if mode.reads_committed:
+        mode = mode._replace(aborted_fetches=mode.aborted_fetches + 1)
+    return _Search(position, part.next_offset, mode)
 
 
 def _is_in_ended_transaction(batches: Iterable[RecordBatch], offset: int, stable: int) -> bool:

@@ -7,7 +7,14 @@ from collections.abc import Sequence
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests import fetch_wire
-from ktui.adapters.client.requests.fetch_wire import FetchOptions, FetchResponse, PartitionFetch
+from ktui.adapters.client.requests.fetch_wire import (
+    FetchedPartition,
+    FetchOptions,
+    FetchResponse,
+    PartitionFetch,
+    TopicFetch,
+)
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AdapterError
 from ktui.frozen import frozen
 
@@ -28,16 +35,23 @@ async def fetch(
 
     Raises AdapterError if the whole request fails. Per-partition errors are in the response's `parts`.
     """
+    return (await fetch_topics(link, [TopicFetch(topic.name, topic.id, asks)], terms))[0]
+
+
+async def fetch_topics(
+    link: Link, topics: Sequence[TopicFetch], options: FetchOptions
+) -> tuple[FetchResponse, dict[TopicPartition, FetchedPartition]]:
+    """Fetch from several topics in one request, and return the response and its parts. Raises AdapterError."""
     offered = (await link.versions()).get(fetch_wire.API_KEY)
-    version = fetch_wire.version_for(offered, has_topic_id=topic.id is not None)
-    body = fetch_wire.encode(version, topic.name, topic.id, asks, terms)
-    response = await link.request(
-        fetch_wire.API_KEY, version, body, is_flexible=fetch_wire.is_flexible(version)
-    )
-    fetched = fetch_wire.decode(version, response)
-    if fetched.error:
-        raise error_for_code(fetched.error, needs=f"Read on topic {topic.name}")
-    return fetched
+    version = fetch_wire.version_for(offered, has_topic_id=all(topic.id is not None for topic in topics))
+    body = fetch_wire.encode_topics(version, topics, options)
+    data = await link.request(fetch_wire.API_KEY, version, body, is_flexible=fetch_wire.is_flexible(version))
+    response, keys = fetch_wire.decode_topics(version, data)
+    if response.error:
+        raise fetch_error(topics[0].name, response.error)
+    names = {key: topic.name for topic in topics for key in (topic.name, topic.id)}
+    parts = zip(keys, response.parts, strict=True)
+    return response, {(names[key], part.partition): part for key, part in parts if key in names}
 
 
 def fetch_error(topic: str, code: int) -> AdapterError:

@@ -44,6 +44,14 @@ class PartitionFetch(NamedTuple):
     """The epoch of the last record read, so that the broker can report a log truncation (version 12)."""
 
 
+class TopicFetch(NamedTuple):
+    """One topic in a Fetch request."""
+
+    name: str
+    id: bytes | None
+    partitions: Sequence[PartitionFetch]
+
+
 class FetchOptions(NamedTuple):
     """The options that apply to a whole Fetch request."""
 
@@ -108,27 +116,39 @@ def encode(
     version: int, topic: str, topic_id: bytes | None, asks: Sequence[PartitionFetch], terms: FetchOptions
 ) -> bytes:
     """Encode the body of a Fetch request for partitions of one topic."""
+    return encode_topics(version, [TopicFetch(topic, topic_id, asks)], terms)
+
+
+def encode_topics(version: int, topics: Sequence[TopicFetch], terms: FetchOptions) -> bytes:
+    """Encode the body of a Fetch request for partitions of any number of topics."""
     head = b"" if version >= _FIRST_WITHOUT_REPLICA else struct.pack(">i", _NO_REPLICA)
     head += struct.pack(
         ">iiib", terms.max_wait_ms, terms.min_bytes, terms.max_bytes, int(terms.reads_committed)
     )
     if version >= _FIRST_WITH_SESSION:
         head += _NO_SESSION
-    rows = [_encode_partition(version, fetched) for fetched in asks]
+    entries = [_encode_topic(version, topic) for topic in topics]
     rack = terms.rack.encode()
     if is_flexible(version):
-        name = topic.encode()
-        topic_field = topic_id if version > LAST_WITH_NAMES else uvarint_bytes(len(name) + 1) + name
-        assert topic_field is not None
-        parts = [head, b"\x02", topic_field, uvarint_bytes(len(rows) + 1), *rows, b"\0"]
+        parts = [head, uvarint_bytes(len(entries) + 1), *entries]
         return b"".join((*parts, b"\x01", uvarint_bytes(len(rack) + 1), rack, b"\0"))
-    name = topic.encode()
-    parts = [head, struct.pack(">ih", 1, len(name)), name, struct.pack(">i", len(rows)), *rows]
+    parts = [head, struct.pack(">i", len(entries)), *entries]
     if version >= _FIRST_WITH_SESSION:
         parts.append(struct.pack(">i", 0))
     if version >= _FIRST_WITH_RACK:
         parts += [struct.pack(">h", len(rack)), rack]
     return b"".join(parts)
+
+
+def _encode_topic(version: int, topic: TopicFetch) -> bytes:
+    """Encode one topic entry of a Fetch request."""
+    rows = [_encode_partition(version, fetched) for fetched in topic.partitions]
+    name = topic.name.encode()
+    if not is_flexible(version):
+        return b"".join((struct.pack(">h", len(name)), name, struct.pack(">i", len(rows)), *rows))
+    key = topic.id if version > LAST_WITH_NAMES else uvarint_bytes(len(name) + 1) + name
+    assert key is not None
+    return b"".join((key, uvarint_bytes(len(rows) + 1), *rows, b"\0"))
 
 
 def _encode_partition(version: int, fetched: PartitionFetch) -> bytes:
@@ -147,6 +167,12 @@ def _encode_partition(version: int, fetched: PartitionFetch) -> bytes:
 
 def decode(version: int, data: bytes) -> FetchResponse:
     """Decode the envelope of a Fetch response for one topic. Raises ProtocolError."""
+    return decode_topics(version, data)[0]
+
+
+def decode_topics(version: int, data: bytes) -> tuple[FetchResponse, list[str | bytes]]:
+    """Decode the envelope of a Fetch response, and the topic name or ID of each part. Raises ProtocolError."""
+    topics: list[str | bytes] = []
     with decoding("Fetch"):
         reader = WireReader(data, is_flexible=is_flexible(version))
         throttle_ms, error = reader.int32(), 0
@@ -155,15 +181,13 @@ def decode(version: int, data: bytes) -> FetchResponse:
             reader.int32()
         parts: list[FetchedPartition] = []
         for _ in range(reader.array_length(item_bytes=3)):
-            if version > LAST_WITH_NAMES:
-                reader.take(16)
-            else:
-                reader.string()
+            topic = bytes(reader.take(16)) if version > LAST_WITH_NAMES else reader.string()
             parts += [_read_partition(reader, version) for _ in range(reader.array_length(item_bytes=22))]
+            topics += [topic] * (len(parts) - len(topics))
             reader.tags()
         reader.tags()
         reader.end_response()
-    return FetchResponse(data, throttle_ms, error, tuple(parts))
+    return FetchResponse(data, throttle_ms, error, tuple(parts)), topics
 
 
 def _read_partition(reader: WireReader, version: int) -> FetchedPartition:

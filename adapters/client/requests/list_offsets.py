@@ -76,11 +76,20 @@ async def replica_end_offsets(
 
 async def local_partitions(link: Link, topic: str, offsets: Mapping[int, int]) -> set[int]:
     """Return the partitions whose offset is known to be on the leader's disk, not only in tiered storage."""
+    keyed = {(topic, partition): offset for partition, offset in offsets.items()}
+    return {partition for _, partition in await local_topic_partitions(link, keyed)}
+
+
+async def local_topic_partitions(link: Link, offsets: Mapping[tuple[str, int], int]) -> set[tuple[str, int]]:
+    """Return what `local_partitions` does, for partitions of several topics."""
     supported = (await link.versions()).get(ApiKey.LIST_OFFSETS)
     if supported is not None and supported.highest < _TIERED_STORAGE_VERSION:
         return set(offsets)
-    starts = await known_offsets(link, {topic: list(offsets)}, _EARLIEST_LOCAL)
-    return {partition for (_, partition), start in starts.items() if 0 <= start <= offsets[partition]}
+    by_topic: dict[str, list[int]] = {}
+    for topic, partition in offsets:
+        by_topic.setdefault(topic, []).append(partition)
+    starts = await known_offsets(link, by_topic, _EARLIEST_LOCAL)
+    return {key for key, start in starts.items() if 0 <= start <= offsets[key]}
 
 
 async def known_offsets(

@@ -43,13 +43,17 @@ class Leader:
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         sent = Sent(api_key, version, body, is_flexible).read()
-        parts = sent.topics[0].partitions
+        parts = [part for topic in sent.topics for part in topic.partitions]
         self.asked.append([(part.partition, part.fetch_offset) for part in parts])
         rows = [self._answer(part, is_first=part is parts[0]) for part in parts]
         for row in rows if self.aborted is not None else ():
             row["last_stable_offset"] = row["high_watermark"]
             row["aborted_transactions"] = self.aborted if sent.isolation_level else []
-        return response(api_key, version, {"responses": [{"topic": "t", "partitions": rows}]})
+        topics = [
+            {"topic": topic.topic, "partitions": [rows.pop(0) for _ in topic.partitions]}
+            for topic in sent.topics
+        ]
+        return response(api_key, version, {"responses": topics[::-1]})
 
     def _answer(self, part: Any, *, is_first: bool) -> dict[str, object]:
         data = b""
@@ -98,10 +102,16 @@ async def test_records_of_the_old_formats() -> None:
     assert await times(Leader({0: log}), (0, 1)) == {(0, 1): 200}
 
 
-async def test_an_empty_answer_beside_another_is_asked_for_again_with_it_first() -> None:
-    leader = Leader({n: [one(0, 100 + n, size=5_000)] for n in range(3)})
-    assert await times(leader, (0, 0), (1, 0), (2, 0)) == {(0, 0): 100, (1, 0): 101, (2, 0): 102}
-    assert [len(asked) for asked in leader.asked] == [3, 1, 1]
+@pytest.mark.parametrize(
+    ("size", "requests"), [(10, [40]), (16_000, [40, 39]), (50_000, [40, 39] + [1] * 38)]
+)
+async def test_topics_share_a_fetch_unless_their_batches_are_large(size: int, requests: list[int]) -> None:
+    leader = Leader({0: [one(n, 100 + n, size=size) for n in range(40)]})
+    topics = TopicMap.of([Topic(f"t{n:02}", None, False, TOPICS.get("t").table) for n in range(40)])
+    expected = {PartitionOffset(f"t{n:02}", 0, n): 100 + n for n in range(40)}
+    found = await read_first_records(leader.client, topics, expected)
+    assert {position: record.written_ms for position, record in found.items()} == expected
+    assert [len(asked) for asked in leader.asked] == requests
 
 
 async def test_the_end_of_a_transaction_is_no_record() -> None:
