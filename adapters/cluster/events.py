@@ -22,6 +22,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.partitions import Partition, TableDelta
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
 from ktui.frozen import frozen
 
 SENSITIVE: Final = "***"
@@ -233,6 +234,7 @@ class SourceState:
     blocks: bool = False
     until: float | None = None
     is_urgent: bool = False
+    kind: FailureKind | None = None
 
 
 @frozen

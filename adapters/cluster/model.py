@@ -16,6 +16,7 @@ from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE, is_unsupported_re
 from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.frozen import frozen
 
 
@@ -189,11 +190,50 @@ class ReadFailure:
     """For a warning, the time when the failure will begin."""
     is_urgent: bool = False
     """Whether `until` is near."""
+    kind: FailureKind | None = None
+    """The cause, or None if there is only the text, as in older recordings."""
+
+    @classmethod
+    def from_error(cls, what: str, where: str, error: Exception, since: float) -> ReadFailure:
+        """Return the failure for an error, with its message and kind."""
+        return cls(
+            what, where, str(error), since, kind=error.kind if isinstance(error, AdapterError) else None
+        )
+
+    @property
+    def broker(self) -> int | None:
+        """Return the ID of the broker that could not be read, or None if the failure is not about one broker."""
+        node, _, number = self.where.partition(" ")
+        return int(number) if node == "broker" and number.isdecimal() else None
+
+    @property
+    def is_authentication(self) -> bool:
+        """Return whether the server is running, but ktui cannot authenticate with it."""
+        return self.kind is not None and self.kind.is_authentication
+
+    @property
+    def is_denied(self) -> bool:
+        """Return whether the principal lacks a permission."""
+        return is_denied_reason(self.reason) if self.kind is None else self.kind is FailureKind.DENIED
 
     @property
     def is_unsupported(self) -> bool:
         """Return whether the server does not offer this data at all. The data is unknown, but nothing is broken."""
-        return not self.blocks and is_unsupported_reason(self.reason)
+        if self.blocks:
+            return False
+        return (
+            is_unsupported_reason(self.reason) if self.kind is None else self.kind is FailureKind.UNSUPPORTED
+        )
+
+
+def broker_location(broker: int) -> str:
+    """Return the `where` of a failure on one broker. It is a stored key, which `ReadFailure.broker` reads back."""
+    return f"broker {broker}"
+
+
+def is_denied_reason(reason: str | None) -> bool:
+    """Return whether a reason that has no `FailureKind` reports a missing permission."""
+    return reason is not None and reason.startswith(("needs ", "requires ", "not authorized"))
 
 
 @frozen
@@ -302,6 +342,12 @@ class ClusterSnapshot:
     def is_unanswered(self) -> bool:
         """Return whether no broker is responding, regardless of what the controllers or ZooKeeper report."""
         return any((fault.what, fault.where) == NO_BROKER and fault.blocks for fault in self.faults)
+
+    @property
+    def authentication_fault(self) -> ReadFailure | None:
+        """Return the failure if `is_unanswered` only because ktui cannot authenticate. The cluster may be healthy."""
+        found = (fault for fault in self.faults if (fault.what, fault.where) == NO_BROKER)
+        return next((fault for fault in found if fault.is_authentication), None)
 
     @property
     def listener_fault(self) -> ReadFailure | None:

@@ -36,7 +36,14 @@ class SourceStateStore:
         previous = self.faults.get(key)
         since = previous.since if previous else event.stamp.seen_at
         self.faults[key] = ReadFailure(
-            event.what, event.where, event.reason, since, event.blocks, event.until, event.is_urgent
+            event.what,
+            event.where,
+            event.reason,
+            since,
+            event.blocks,
+            event.until,
+            event.is_urgent,
+            event.kind,
         )
 
     def is_stale(self, source: SourceName, what: str) -> bool:

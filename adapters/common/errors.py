@@ -19,30 +19,72 @@ class ConnectStep(StrEnum):
     PERMISSION = "permission"
 
 
+class FailureKind(StrEnum):
+    """The cause of a failure. Code decides by the kind, never by the message. Recordings store the values."""
+
+    OTHER = "other"
+    REFUSED = "refused"
+    """The host is up, but nothing listens on the port."""
+    TIMEOUT = "timeout"
+    DENIED = "denied"
+    """The principal lacks a permission."""
+    UNSUPPORTED = "unsupported"
+    SASL = "sasl"
+    """The server rejected the password, or does not offer the mechanism."""
+    TICKET = "ticket"
+    """The ticket cache has no valid Kerberos ticket."""
+    KEYTAB = "keytab"
+    SERVICE_PRINCIPAL = "service-principal"
+    """The KDC does not know the broker's principal."""
+    KERBEROS = "kerberos"
+    """Any other Kerberos failure, such as an unreachable KDC."""
+    TOKEN = "token"
+    """The broker rejected a token from an issuer."""
+    TOKEN_FILE = "token-file"
+    TOKEN_ENDPOINT = "token-endpoint"
+    TOKEN_SCOPE = "token-scope"
+    CLIENT_CERTIFICATE = "client-certificate"
+    SERVER_CERTIFICATE = "server-certificate"
+
+    @property
+    def is_authentication(self) -> bool:
+        """Return whether ktui and a running server failed to authenticate, which says nothing about its health."""
+        return self not in (self.OTHER, self.REFUSED, self.TIMEOUT, self.DENIED, self.UNSUPPORTED)
+
+
 class AdapterError(Exception):
     """The base class for expected failures of anything outside the process."""
 
     is_retriable = True
+    kind = FailureKind.OTHER
 
 
 class ConnectError(AdapterError):
     """Raised when a connection cannot be established. It carries the address, the failed stage and the reason."""
 
-    def __init__(self, address: str, step: ConnectStep, reason: str) -> None:
+    def __init__(self, address: str, step: ConnectStep, reason: str, kind: FailureKind | None = None) -> None:
         super().__init__(f"{address}: {step}: {reason}")
         self.address = address
         self.step = step
         self.reason = reason
+        self.kind = kind or _kind_from_text(step, reason) or type(self).kind
 
     @property
     def is_refused(self) -> bool:
         """Return whether the connection was refused: the host is up, but nothing listens on the port."""
-        return self.step is ConnectStep.CONNECT and "refused" in self.reason
+        return self.kind is FailureKind.REFUSED
 
     @property
     def is_silent(self) -> bool:
         """Return whether the attempt timed out, at any stage."""
-        return self.reason.startswith("no response within")
+        return self.kind is FailureKind.TIMEOUT
+
+
+def _kind_from_text(step: ConnectStep, reason: str) -> FailureKind | None:
+    """Infer the kind for callers that have only text: tunnels, which relay it, and users of the released signature."""
+    if step is ConnectStep.CONNECT and "refused" in reason:
+        return FailureKind.REFUSED
+    return FailureKind.TIMEOUT if reason.startswith("no response within") else None
 
 
 class TunnelConnectError(ConnectError):
@@ -57,6 +99,8 @@ class TunnelConnectError(ConnectError):
 
 class AuthenticationError(ConnectError):
     """Raised when the server rejects the credentials."""
+
+    kind = FailureKind.SASL
 
 
 class AuthenticationBackoffError(AuthenticationError):
@@ -73,7 +117,7 @@ class AdvertisedAddressError(ConnectError):
     def __init__(
         self, failure: ConnectError, *, broker: int, bootstrap: str, is_only_broker: bool = False
     ) -> None:
-        super().__init__(failure.address, failure.step, failure.reason)
+        super().__init__(failure.address, failure.step, failure.reason, failure.kind)
         self.broker = broker
         self.also_at = bootstrap if is_only_broker else None
         """A working address of the same broker, or None if it is unknown where the bootstrap address leads."""
@@ -88,8 +132,11 @@ class AllAddressesFailedError(ConnectError):
     """Raised when none of several addresses can be reached. The message lists the failures on one line."""
 
     def __init__(self, failures: Sequence[ConnectError]) -> None:
-        first = failures[0]
-        super().__init__(", ".join(failure.address for failure in failures), first.step, first.reason)
+        # A server that got as far as authentication is running, whatever happened at the other addresses.
+        first = next((failure for failure in failures if failure.kind.is_authentication), failures[0])
+        super().__init__(
+            ", ".join(failure.address for failure in failures), first.step, first.reason, first.kind
+        )
         self.failures = tuple(failures)
         messages = list(dict.fromkeys(map(str, failures)))
         shown = messages[:4]
@@ -113,7 +160,14 @@ class RequestWithheldError(AdapterError):
 class NotSupportedError(AdapterError):
     """Raised when the server does not support a request, or supports none of the versions that ktui knows."""
 
+    kind = FailureKind.UNSUPPORTED
     is_retriable = False
+
+
+class VersionMismatchError(NotSupportedError):
+    """Raised when the server has a request, but in no version that ktui can use, so its data exists but is unread."""
+
+    kind = FailureKind.OTHER
 
 
 class RequestError(AdapterError):
@@ -137,6 +191,7 @@ class NothingToDoError(RequestError):
 class AuthorizationError(RequestError):
     """Raised when the principal lacks a permission. The message names the permission if it is known."""
 
+    kind = FailureKind.DENIED
     is_retriable = False
 
 

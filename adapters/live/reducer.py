@@ -99,5 +99,5 @@ class TimelineReducer(SnapshotReducer):
         for broker, (directories, sizes) in self._sizes.latest_reports().items():
             yield LogDirsObserved(stamp(), broker, directories, sizes)
         for (source, what, where), fault in self._sources.faults.items():
-            details = (fault.reason, fault.blocks, fault.until, fault.is_urgent)
+            details = (fault.reason, fault.blocks, fault.until, fault.is_urgent, fault.kind)
             yield SourceState(Stamp(source, fault.since), what, where, *details)

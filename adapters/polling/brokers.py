@@ -68,7 +68,7 @@ class BrokersPoller(Poller):
         is_foreign = isinstance(error, WrongClusterError)
         blocks = is_foreign or isinstance(error, ConnectError | NoResponseError)
         where = FOREIGN if is_foreign else self.where
-        self.state.set_fault(self.what, where, str(error), blocks=blocks)
+        self.state.set_fault(self.what, where, str(error), blocks=blocks, kind=error.kind)
         self.state.clear_faults_except(self.what, (where,))
 
     async def poll(self) -> None:

@@ -20,7 +20,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.cluster.source import EventSink
-from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
 from ktui.adapters.polling.log_coverage import LogCoverage
 from ktui.aliases import method_aliases
 
@@ -152,11 +152,12 @@ class PollState:
         blocks: bool = False,
         until: float | None = None,
         is_urgent: bool = False,
+        kind: FailureKind | None = None,
     ) -> None:
         """Report a current or upcoming failure of `what` at the location `where`, unless it is already reported."""
         if self._open_faults.get((what, where)) != (reason, is_urgent):
             self._open_faults[what, where] = reason, is_urgent
-            self.sink([SourceState(self.stamp(), what, where, reason, blocks, until, is_urgent)])
+            self.sink([SourceState(self.stamp(), what, where, reason, blocks, until, is_urgent, kind)])
 
     def fault_locations(self, what: str) -> list[str]:
         """Return the locations that have a fault about `what`."""
@@ -216,7 +217,7 @@ class Poller(ABC):
 
     def on_failure(self, error: AdapterError) -> None:
         """Report a failed poll as a fault."""
-        self.state.set_fault(self.what, self.where, str(error))
+        self.state.set_fault(self.what, self.where, str(error), kind=error.kind)
 
     async def run(self) -> None:
         """Poll repeatedly until cancelled. The first poll that gets no response is retried at once, on another node."""

@@ -19,7 +19,7 @@ from ktui.adapters.client.protocol.plain_messages import WireMessage
 from ktui.adapters.client.protocol.polled_messages import MESSAGES_BY_API_KEY
 from ktui.adapters.client.protocol.primitive_types import decoding
 from ktui.adapters.client.protocol.response_check import check_lengths
-from ktui.adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError, VersionMismatchError
 
 Fields = Mapping[str, object]
 """A request's fields under kio's names. Array entries are nested mappings. Each version uses only its own fields."""
@@ -118,7 +118,7 @@ async def negotiate_version(link: Link, api: ApiKey, *, lowest: int = 0, highest
     top = known[-1] if highest is None else highest
     common = [v for v in known if max(lowest, offered.lowest) <= v <= min(top, offered.highest)]
     if not common:
-        raise NotSupportedError(
+        raise VersionMismatchError(
             f"{api.title}: the server supports versions {offered.lowest} to {offered.highest}, but ktui "
             f"requires {max(lowest, known[0])} to {top}"
         )

@@ -13,7 +13,7 @@ from ktui.adapters.client.connections.dial import DialProgress, dial
 from ktui.adapters.client.connections.resolve import Resolver
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectError, ConnectStep, TunnelConnectError
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind, TunnelConnectError
 from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui.aliases import method_aliases
 
@@ -53,7 +53,7 @@ class SocketOpener:
             return TunnelConnectError(
                 str(address), f"no response through {self._via.label} within {timeout_s:.3g} s"
             )
-        return ConnectError(str(address), step, reason)
+        return ConnectError(str(address), step, reason, FailureKind.TIMEOUT)
 
     async def explain_error(self, address: Address, error: Exception) -> Exception:
         """Return the error that ended a connection, or `TunnelError` if the tunnel knows more about the cause."""

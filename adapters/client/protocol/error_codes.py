@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS, RETRIABLE, ErrorCode
-from ktui.adapters.common.errors import AuthorizationError, NotSupportedError, RequestError
+from ktui.adapters.common.errors import AuthorizationError, FailureKind, NotSupportedError, RequestError
 
 __all__ = [
     "ErrorCode",
@@ -108,6 +108,8 @@ def error_for_code(code: int, message: str | None = None, *, needs: str | None =
         return AuthorizationError(code, error_code_name(code), text)
     error = RequestError(code, error_code_name(code), message or describe_error_code(code))
     error.is_retriable = is_retriable(code)
+    if code in (ErrorCode.UNSUPPORTED_VERSION, ErrorCode.UNSUPPORTED_ENDPOINT_TYPE):
+        error.kind = FailureKind.UNSUPPORTED
     return error
 
 

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
-from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.errors import NotSupportedError, VersionMismatchError
 
 API_KEY: Final = 1
 LOWEST: Final = 4
@@ -100,7 +100,7 @@ def version_for(offered: VersionRange | None, *, has_topic_id: bool) -> int:
     highest = HIGHEST if has_topic_id else LAST_WITH_NAMES
     version = min(offered.highest, highest)
     if version < max(offered.lowest, LOWEST):
-        raise NotSupportedError(
+        raise VersionMismatchError(
             f"Fetch: the server supports versions {offered.lowest} to {offered.highest}, but ktui requires "
             f"{LOWEST} to {highest}"
         )

@@ -11,7 +11,7 @@ from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST, metadata_layout
-from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.errors import VersionMismatchError
 from ktui.frozen import frozen
 
 API_KEY: Final = 3
@@ -38,7 +38,7 @@ async def fetch_metadata(
         raise error_for_code(ErrorCode.MISMATCHED_ENDPOINT_TYPE, "the node is a controller, not a broker")
     version = min(HIGHEST, offered.highest)
     if version < max(LOWEST, offered.lowest):
-        raise NotSupportedError(
+        raise VersionMismatchError(
             f"Metadata: the broker supports versions {offered.lowest} to {offered.highest}, but ktui requires "
             f"{LOWEST} to {HIGHEST}"
         )
@@ -53,7 +53,7 @@ def encode_metadata(version: int, topics: Sequence[str] | None, *, include_opera
     Raises NotSupportedError for named topics below version 4, where the broker might auto-create them.
     """
     if topics and version < _FIRST_WITHOUT_AUTO_CREATE:
-        raise NotSupportedError(
+        raise VersionMismatchError(
             f"requesting metadata by topic name requires Metadata version {_FIRST_WITHOUT_AUTO_CREATE}, because older "
             "versions may create the topic"
         )

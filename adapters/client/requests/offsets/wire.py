@@ -12,7 +12,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
-from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.errors import NotSupportedError, VersionMismatchError
 from ktui.frozen import frozen
 
 API_KEY: Final = 2
@@ -83,7 +83,7 @@ def version_for(offered: VersionRange | None) -> int:
         raise NotSupportedError("the server does not support ListOffsets")
     version = min(offered.highest, HIGHEST)
     if version < max(offered.lowest, LOWEST):
-        raise NotSupportedError(
+        raise VersionMismatchError(
             f"ListOffsets: the server supports versions {offered.lowest} to {offered.highest}, but ktui "
             f"requires {LOWEST} to {HIGHEST}"
         )
