@@ -26,7 +26,7 @@ from ktui.adapters.authentication.security import (
     SecurityProtocol,
     TlsSettings,
 )
-from ktui.adapters.authentication.ssl_properties import parse_tls_settings
+from ktui.adapters.authentication.ssl_properties import parse_tls_settings, reload_tls_settings
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
@@ -103,7 +103,7 @@ def security_from_properties(properties: PropertyValues) -> Security:
         login=parse_sasl_login(properties) if protocol.has_sasl else None,
         tls=parse_tls_settings(properties)
         if protocol.has_tls
-        else TlsSettings(reread=partial(parse_tls_settings, properties)),
+        else TlsSettings(reread=partial(reload_tls_settings, properties)),
     )
 
 
@@ -199,7 +199,7 @@ def _parse_kerberos_login(properties: PropertyValues, options: Mapping[str, str]
     return KerberosLogin(
         service,
         keytab=_required_option(properties, options, "keyTab")
-        if options.get("useKeyTab") == "true"
+        if options.get("useKeyTab", "").lower() == "true"
         else None,
         principal=options.get("principal"),
         ticket_cache=options.get("ticketCache"),

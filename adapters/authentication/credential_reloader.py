@@ -5,8 +5,10 @@ from __future__ import annotations
 import asyncio
 import logging
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
+from ktui.adapters.authentication.credential_files import credential_file_digest
 from ktui.adapters.authentication.security import PasswordLogin, Security
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.login_backoff import Clock
@@ -25,8 +27,13 @@ class CredentialReloader:
         self._clock = clock
         self._next_at = 0.0
         self._is_requested = False
-        self._pending_reload: asyncio.Future[Security | Exception] | None = None
+        self._pending_reload: asyncio.Future[tuple[Security, str | None] | Exception] | None = None
         """The reload in progress, which may outlast the caller that started it."""
+        self._file_digest: str | None = None
+
+    def track(self, security: Security) -> None:
+        """Remember the content of the keytab or token file in use, so that a new one counts as a change."""
+        self._file_digest = credential_file_digest(security)
 
     def retry_now(self) -> None:
         """Allow an immediate reload at the user's request, even one that runs a command to get the secret."""
@@ -38,25 +45,30 @@ class CredentialReloader:
         Returns None if they are unchanged or unreadable, or if it is too early to reload.
         """
         if self._pending_reload is None:
-            if before.reread is None or not (self._is_requested or self._is_due(before)):
+            if not self._is_requested and self._clock() < self._next_at:
                 return None
+            work = partial(_read, before, may_run_command=self._is_requested)
             self._is_requested = False
             self._next_at = self._clock() + RELOAD_INTERVAL_S
-            self._pending_reload = daemon_thread.start(before.reread, "reload the credentials")
+            self._pending_reload = daemon_thread.start(work, "reload the credentials")
         reload = self._pending_reload
-        reloaded = await asyncio.shield(reload)
+        outcome = await asyncio.shield(reload)
         if self._pending_reload is reload:
             self._pending_reload = None
-        if isinstance(reloaded, Exception):  # The file may be in the middle of being written.
-            log.info("cannot reload the credentials: %s", reloaded)
+        if isinstance(outcome, Exception):  # The file may be in the middle of being written.
+            log.info("cannot reload the credentials: %s", outcome)
             return None
-        if _has_same_credentials(before, reloaded):
+        reloaded, digest = outcome
+        if _has_same_credentials(before, reloaded) and digest in (None, self._file_digest):
             return None
         return replace(reloaded, via=before.via, places=before.places)
 
-    def _is_due(self, before: Security) -> bool:
-        """Return whether an automatic reload is allowed now. It never is if reloading runs a command."""
-        return not before.reread_starts_program and self._clock() >= self._next_at
+
+def _read(security: Security, *, may_run_command: bool) -> tuple[Security, str | None]:
+    """Return the current settings, and the digest of the keytab or token file that they name."""
+    if security.reread is not None and (may_run_command or not security.reread_starts_program):
+        security = security.reread()
+    return security, credential_file_digest(security)
 
 
 def _has_same_credentials(before: Security, reloaded: Security) -> bool:

@@ -12,7 +12,12 @@ from collections.abc import Awaitable, Callable
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AuthenticationBackoffError, AuthenticationError, ConnectStep
+from ktui.adapters.common.errors import (
+    AuthenticationBackoffError,
+    AuthenticationError,
+    ConnectStep,
+    FailureKind,
+)
 from ktui.adapters.common.login_backoff import MAX_LOGIN_ATTEMPTS, Clock, LoginBackoff
 from ktui.aliases import method_aliases
 
@@ -94,7 +99,7 @@ class ClusterLoginLimiter:
         """Build the error for a skipped attempt from this broker's last rejection, or else from the newest one."""
         broker_refusal = None if address is None else self._refusals.get(address)
         refusal = broker_refusal or list(self._refusals.values())[-1]
-        return AuthenticationBackoffError(refusal.address, refusal.step, refusal.reason)
+        return AuthenticationBackoffError(refusal.address, refusal.step, refusal.reason, refusal.kind)
 
     async def authenticate(
         self, address: Address, log_in: Callable[[], Awaitable[None]], *, may_be_wrong: Callable[[], bool]
@@ -158,7 +163,8 @@ class ClusterLoginLimiter:
         self._refusals.pop(address, None)
         self._refusals[address] = refusal
         self._refused_by.add(address)
-        self._cluster_backoff.record_rejection()
+        # Waiting does not fix an outdated keytab, and every service that uses it shares the account.
+        self._cluster_backoff.record_rejection(math.inf if refusal.kind is FailureKind.KEYTAB else 0.0)
         broker_backoff = self._broker_backoffs.setdefault(address, LoginBackoff(self._clock))
         broker_backoff.record_rejection(0.0 if self._accepted_by else _UNPROVEN_BACKOFF_S)
 

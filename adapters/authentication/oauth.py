@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import base64
+import json
 from collections.abc import Awaitable, Callable
+from datetime import UTC, datetime
 
 from ktui.adapters.authentication.security import OAuthLogin
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.secret import Secret
 
 FetchedToken = tuple[Secret, float]
@@ -13,6 +17,10 @@ FetchedToken = tuple[Secret, float]
 
 class TokenError(Exception):
     """Raised when a token or Kerberos ticket cannot be obtained. The message names the source and the reason."""
+
+    def __init__(self, *args: object, kind: FailureKind = FailureKind.TOKEN_ENDPOINT) -> None:
+        super().__init__(*args)
+        self.kind = kind
 
 
 class TokenRejectedError(TokenError):
@@ -41,3 +49,12 @@ class OAuthAuthenticator:
 def redacted_token_url(login: OAuthLogin) -> str:
     """Return the token URL without its query string, which may contain secrets."""
     return login.token_url.split("?", 1)[0]
+
+
+def token_expiry(token: Secret) -> datetime | None:
+    """Return the `exp` claim of a JWT without verifying it, or None if the token has none."""
+    try:
+        claims = json.loads(base64.urlsafe_b64decode(token.reveal().split(".")[1] + "=="))
+        return datetime.fromtimestamp(claims["exp"], UTC)
+    except (LookupError, TypeError, ValueError, OverflowError, OSError, RecursionError):
+        return None

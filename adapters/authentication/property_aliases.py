@@ -68,7 +68,7 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
     for name, entry in normalized.items():
         if name in FILE_PROPERTIES:
             try:
-                entry = PropertyEntry(read_text(entry.value, otherwise="latin-1"), entry.line)
+                entry = PropertyEntry(read_text(entry.value, otherwise="latin-1"), entry.line, entry.value)
             except ConfigError as error:
                 raise bad(name, str(error)) from None
         if (java_name := JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name)) is not None:

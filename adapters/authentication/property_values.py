@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from enum import StrEnum
+from pathlib import Path
 from typing import TypeVar
 
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
+from ktui.adapters.common.text_files import read_text
 from ktui.aliases import method_aliases
 
 E = TypeVar("E", bound=StrEnum)
@@ -20,6 +23,15 @@ class PropertyValues:
     def __init__(self, entries: Mapping[str, PropertyEntry], what: str) -> None:
         self._entries = {normalize_key(key): entry for key, entry in entries.items()}
         self.what = what
+
+    def with_current_files(self) -> PropertyValues:
+        """Return a copy in which the values that came from files are read again. Raises ConfigError."""
+        current = {
+            key: replace(entry, value=read_text(entry.path, otherwise="latin-1"))
+            for key, entry in self._entries.items()
+            if entry.path is not None and Path(entry.path).is_file()  # A pipe can be read only once.
+        }
+        return PropertyValues(self._entries | current, self.what)
 
     def text(self, key: str) -> str | None:
         """Return a property's trimmed value, or None if it is absent or empty.

@@ -37,8 +37,13 @@ def parse_tls_settings(properties: PropertyValues) -> TlsSettings:
         or _password(properties, "ssl.keystore.password"),
         checks_host_name=_should_verify_host_name(properties),
         source=properties.what,
-        reread=partial(parse_tls_settings, properties),
+        reread=partial(reload_tls_settings, properties),
     )
+
+
+def reload_tls_settings(properties: PropertyValues) -> TlsSettings:
+    """Build the TLS settings from the current content of the files that the properties name."""
+    return parse_tls_settings(properties.with_current_files())
 
 
 def _should_verify_host_name(properties: PropertyValues) -> bool:

@@ -8,12 +8,14 @@ from __future__ import annotations
 import base64
 import http.client
 import json
+import re
 import urllib.error
 import urllib.parse
 import urllib.request
 from collections.abc import Callable
 from typing import Final
 
+from ktui.adapters.authentication.credential_files import token_path
 from ktui.adapters.authentication.oauth import (
     FetchedToken,
     TokenError,
@@ -22,7 +24,7 @@ from ktui.adapters.authentication.oauth import (
 )
 from ktui.adapters.authentication.security import OAuthLogin, TlsSettings
 from ktui.adapters.authentication.tls import create_https_context
-from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.errors import ConfigError, FailureKind
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.tunnels.tunnel import Tunnel
@@ -34,6 +36,7 @@ _OAUTH_URN: Final = "urn:ietf:params:oauth"
 _REDIRECT_STATUSES: Final = range(300, 400)
 _REJECTION_STATUSES: Final = frozenset({400, 401, 403})
 """The HTTP statuses that mean the client ID or secret was rejected (RFC 6749, 5.2)."""
+_ERROR_CODE: Final = re.compile("[a-z_]{1,40}")
 
 
 def fetch_oauth_token(
@@ -46,11 +49,13 @@ def fetch_oauth_token(
     """
     endpoint = redacted_token_url(login)
     url = urllib.parse.urlsplit(login.token_url)
-    if url.scheme == "file":
+    if (path := token_path(login)) is not None:
         try:
-            text = read_text(urllib.request.url2pathname(url.path), largest=_MAX_RESPONSE_BYTES)
+            text = read_text(path, largest=_MAX_RESPONSE_BYTES)
         except ConfigError as error:
-            raise TokenError(f"cannot get a token from {endpoint}: {error}") from None
+            raise TokenError(
+                f"cannot get a token from {endpoint}: {error}", kind=FailureKind.TOKEN_FILE
+            ) from None
         return Secret(text.strip()), 0.0
     tls = create_https_context(trust()) if trust is not None and url.scheme == "https" else None
     body = _send_request(_build_request(login), endpoint, create_opener(via, NoRedirects, tls=tls))
@@ -103,13 +108,8 @@ def _send_request(
         with url_opener.open(request, timeout=_TIMEOUT_S) as response:
             body = json.loads(response.read(_MAX_RESPONSE_BYTES))
     except urllib.error.HTTPError as error:
-        error.close()
-        message = f"cannot get a token from {endpoint}: HTTP {error.code} {error.reason}"
-        if error.code in _REDIRECT_STATUSES:
-            raise TokenError(
-                f"{message}; ktui does not follow redirects, which could expose the client secret"
-            ) from None
-        raise (TokenRejectedError if error.code in _REJECTION_STATUSES else TokenError)(message) from None
+        with error:
+            raise _http_error(error, endpoint) from None
     except urllib.error.URLError as error:
         raise TokenError(f"cannot get a token from {endpoint}: {error.reason}") from None
     except (OSError, http.client.HTTPException) as error:
@@ -119,3 +119,24 @@ def _send_request(
     if not isinstance(body, dict):
         raise TokenError(f"cannot get a token from {endpoint}: the response is not a JSON object")
     return body
+
+
+def _http_error(response: urllib.error.HTTPError, endpoint: str) -> TokenError:
+    """Translate an error response of the token endpoint."""
+    message = f"cannot get a token from {endpoint}: HTTP {response.code} {response.reason}"
+    if response.code in _REDIRECT_STATUSES:
+        return TokenError(f"{message}; ktui does not follow redirects, which could expose the client secret")
+    if response.code not in _REJECTION_STATUSES:
+        return TokenError(message)
+    code = _read_error_code(response)
+    kind = FailureKind.TOKEN_SCOPE if code == "invalid_scope" else FailureKind.TOKEN_ENDPOINT
+    return TokenRejectedError(f"{message} ({code})" if code else message, kind=kind)
+
+
+def _read_error_code(response: urllib.error.HTTPError) -> str | None:
+    """Return the `error` field of a response (RFC 6749, 5.2). Free text is left out, as it may quote the secret."""
+    try:
+        code = json.loads(response.read(_MAX_RESPONSE_BYTES))["error"]
+    except (OSError, http.client.HTTPException, ValueError, LookupError, TypeError, RecursionError):
+        return None
+    return code if isinstance(code, str) and _ERROR_CODE.fullmatch(code) else None

@@ -5,11 +5,12 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable
+from datetime import UTC, datetime
 from functools import partial
 from typing import Final
 
 from ktui.adapters.authentication.msk_iam import generate_msk_token
-from ktui.adapters.authentication.oauth import FetchedToken, TokenError, redacted_token_url
+from ktui.adapters.authentication.oauth import FetchedToken, TokenError, redacted_token_url, token_expiry
 from ktui.adapters.authentication.security import AwsLogin, OAuthLogin, Security, TlsSettings
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.secret import Secret
@@ -36,7 +37,7 @@ def _endpoint_tls_settings(security: Security) -> TlsSettings:
     """
     login = security.login
     if isinstance(login, OAuthLogin) and login.tls is not None:
-        return login.tls
+        return login.tls if login.tls.reread is None else login.tls.reread()
     tls = security.tls if security.tls.reread is None else security.tls.reread()
     return TlsSettings(trusted=tls.trusted, source=tls.source)
 
@@ -55,6 +56,7 @@ class TokenSource:
         self._via = via
         self._endpoint_tls_settings = trust
         self._token: Secret | None = None
+        self._expiry: datetime | None = None
         self._valid_until = (0.0, 0.0)
         """The deadline on both clocks. The monotonic clock stops while a laptop sleeps, and the wall clock can
         be changed.
@@ -84,6 +86,12 @@ class TokenSource:
         """Discard the cached token after a broker rejects it, so that the next call fetches a new one."""
         self._token = None
 
+    def describe_rejection(self, response: str) -> str:
+        """Return why a broker rejected the last token. Its `response` never says that the token has expired."""
+        if self._expiry is not None and self._expiry <= datetime.now(UTC):
+            return f"the token from {self.where} expired at {self._expiry:%Y-%m-%d %H:%M:%S} UTC"
+        return f"the broker rejected the token from {self.where}: {response}"
+
     def retry_now(self) -> None:
         """Discard the cached failure, so that the next call fetches a token immediately."""
         self._failure = None
@@ -95,6 +103,7 @@ class TokenSource:
             self._failure, self._failed_at = self._as_token_error(outcome), time.monotonic()
         else:
             self._token, lifetime_s = outcome
+            self._expiry = token_expiry(self._token)
             cached_s = lifetime_s * _CACHED_FRACTION
             self._valid_until = (time.monotonic() + cached_s, time.time() + cached_s)
 

@@ -39,6 +39,8 @@ class PropertyEntry:
     value: str
     line: int
     """The 1-based number of the line on which the entry begins."""
+    path: str | None = None
+    """The file that the value was read from, if the property named a file."""
 
 
 def normalize_key(key: str) -> str:

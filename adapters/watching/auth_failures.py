@@ -15,6 +15,7 @@ from http import HTTPStatus
 from math import inf, isinf
 from typing import Any, Final
 
+from ktui.adapters.authentication.credential_files import credential_file_digest
 from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, Security
 from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep
 from ktui.adapters.common.login_backoff import LOGIN_BACKOFFS_S
@@ -178,9 +179,11 @@ def _revealed_credentials(security: Security) -> object:
         return sorted(
             (str(variant.mechanism), variant.username, variant.password.reveal()) for variant in variants
         )
+    settings: object = login
     if isinstance(login, OAuthLogin):
-        return login.token_url, login.client_id, login.client_secret.reveal()
-    return login
+        settings = login.token_url, login.client_id, login.client_secret.reveal()
+    digest = credential_file_digest(security)
+    return settings if digest is None else (settings, digest)
 
 
 def _fingerprint(login: Secret, salt: bytes) -> str:

@@ -98,7 +98,9 @@ class ClusterSupervisor:
         if cluster is None:
             return self._last_access_error
         error = cluster.poll.last_error()
-        is_auth_error = isinstance(error, ConnectError) and error.step is ConnectStep.SASL
+        is_auth_error = isinstance(error, ConnectError) and (
+            error.kind.is_authentication or error.step is ConnectStep.SASL
+        )
         if is_auth_error or (error is not None and cluster.login_wait_s()):
             return _with_retry_hint(str(error), cluster.login_wait_s())
         return str(error) if isinstance(error, WrongClusterError) else None
@@ -128,13 +130,14 @@ class ClusterSupervisor:
     async def run(self) -> None:
         """Connect to the cluster and keep retrying after configuration and authentication errors, until cancelled."""
         while True:
+            is_requested = self._retry_requested.is_set()
             self._retry_requested.clear()
-            pause_s = await self._attempt_connection()
+            pause_s = await self._attempt_connection(is_requested=is_requested)
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(pause_s):
                     await self._retry_requested.wait()
 
-    async def _attempt_connection(self) -> float:
+    async def _attempt_connection(self, *, is_requested: bool) -> float:
         """Load the settings and run the cluster, unless authentication is backing off. Return the delay until
         the next attempt.
 
@@ -151,6 +154,8 @@ class ClusterSupervisor:
         self.limits = cluster.target.limits
         failures = self._auth_failures.failures_for(_cluster_credentials(cluster))
         if failures is None or not failures.wait_s(time.time()):
+            if is_requested:
+                cluster.retry_now()  # The rejection of a keytab outlives the previous connections.
             self._auth_failures.record_attempt(_cluster_credentials(cluster), time.time())
             await self._run_cluster(cluster)
             failures = self._auth_failures.failures_for(_cluster_credentials(cluster))

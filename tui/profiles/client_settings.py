@@ -48,7 +48,13 @@ def parse_client_security(
             raise table.error(name, "ktui does not check certificate revocation. Remove this line")
         value = _resolve_value(table, name, may_ask)
         java_name = JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name) or name
-        entries[java_name] = PropertyEntry(value, find_setting_line(table.text, (*table.path, name)) or 0)
+        written = table.values[name]
+        path = (
+            str(table.resolve_path(written)) if name in FILE_PROPERTIES and isinstance(written, str) else None
+        )
+        entries[java_name] = PropertyEntry(
+            value, find_setting_line(table.text, (*table.path, name)) or 0, path
+        )
         if name == "ssl.ca.location":
             entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java_name].line)
     merge_sasl_credentials(entries, table.error)

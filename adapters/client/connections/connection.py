@@ -18,11 +18,13 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.authentication.certificate_validity import CertificateValidity, client_certificate_validity
 from ktui.adapters.authentication.credential_reloader import CredentialReloader
+from ktui.adapters.authentication.kerberos import retry_keytab_now
 from ktui.adapters.authentication.login_encoding import LoginEncodingResolver
 from ktui.adapters.authentication.login_limiter import ClusterLoginLimiter
 from ktui.adapters.authentication.oauth import TokenRejectedError
-from ktui.adapters.authentication.security import Security
+from ktui.adapters.authentication.security import KerberosLogin, Security, TlsSettings
 from ktui.adapters.authentication.tls import create_ssl_context
+from ktui.adapters.authentication.tls_reloader import TlsReloader
 from ktui.adapters.authentication.token_source import create_token_source
 from ktui.adapters.client.connections import response_times as timing
 from ktui.adapters.client.connections.dial import DialProgress
@@ -31,6 +33,8 @@ from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.connections.reasons import (
     SASL_AUTHENTICATION_FAILED,
     UnexpectedBytesError,
+    classify_connect_error,
+    classify_sasl_error,
     describe_connect_error,
     describe_sasl_error,
 )
@@ -49,6 +53,7 @@ from ktui.adapters.common.errors import (
     ConnectError,
     ConnectionLostError,
     ConnectStep,
+    FailureKind,
     ProtocolError,
 )
 from ktui.adapters.common.login_backoff import Clock
@@ -91,6 +96,7 @@ class ConnectionOpener:
         about the brokers.
         """
         self._rereading = CredentialReloader(clock)
+        self._tls_reloader = TlsReloader(clock, self._apply_tls)
         self._apply_security(security)
         self.responded: set[Address] = set()
         """The addresses that have responded to more than ApiVersions, which proves the settings right for them."""
@@ -104,6 +110,14 @@ class ConnectionOpener:
         self.tokens = create_token_source(security)
         self.own_certificate = client_certificate_validity(security.tls)
         self._readings = LoginEncodingResolver(self)
+        self._rereading.track(security)
+
+    def _apply_tls(self, settings: TlsSettings, context: ssl.SSLContext) -> None:
+        """Use reloaded certificates for new connections."""
+        self.tls = context
+        if settings != self.security.tls:
+            self.security = replace(self.security, tls=settings)
+            self.own_certificate = client_certificate_validity(settings)
 
     def renew_certificate(self) -> None:
         """Reload the client certificate from its file if it is about to expire or is not valid yet."""
@@ -115,9 +129,7 @@ class ConnectionOpener:
         with suppress(ConfigError):  # the file may be half written
             renewed = current.reread()
             if renewed.identity != current.identity:
-                self.tls = create_ssl_context(renewed)
-                self.security = replace(self.security, tls=renewed)
-                self.own_certificate = client_certificate_validity(renewed)
+                self._apply_tls(renewed, create_ssl_context(renewed))
 
     def wish(self) -> None:
         """Call `retry_now`; this is its released name."""
@@ -128,6 +140,9 @@ class ConnectionOpener:
         self.logins.retry_now()
         self._controller_logins.retry_now()
         self._rereading.retry_now()
+        self._tls_reloader.retry_now()
+        if isinstance(self.security.login, KerberosLogin):
+            retry_keytab_now(self.security.login)
         if self.tokens is not None:
             self.tokens.retry_now()
         if self.security.via is not None:
@@ -148,6 +163,7 @@ class ConnectionOpener:
     async def open(self, address: Address, *, timeout_s: float, is_broker: bool = True) -> Connection:
         """Connect, negotiate TLS and API versions, and authenticate. Raises ConnectError with the failed step."""
         logins = self.logins if is_broker else self._controller_logins
+        await self._tls_reloader.reload_if_due(self.security, timeout_s)
         if logins.is_in_doubt or self.logins.is_in_doubt:
             await self._reload_credentials(address, timeout_s)
         if not is_broker:
@@ -163,7 +179,7 @@ class ConnectionOpener:
                 renewed = await self._rereading.reload(before)
         except TimeoutError:
             reason = "authentication failed, and the credentials are still being reloaded"
-            raise ConnectError(str(address), ConnectStep.SASL, reason) from None
+            raise ConnectError(str(address), ConnectStep.SASL, reason, FailureKind.SASL) from None
         if renewed is not None and self.security is before:
             with suppress(ConfigError):
                 self._apply_security(renewed)
@@ -190,7 +206,9 @@ class ConnectionOpener:
                     reason = (
                         f"cannot get a token from {self.tokens.where}: no response within {timeout_s:.3g} s"
                     )
-                    raise ConnectError(str(address), ConnectStep.SASL, reason) from None
+                    raise ConnectError(
+                        str(address), ConnectStep.SASL, reason, FailureKind.TOKEN_ENDPOINT
+                    ) from None
                 raise self.openings.timeout_error(address, progress.step, timeout_s) from None
             if isinstance(error, TRANSPORT_ERRORS):
                 raise self._connect_error(address, error, progress.step, transport) from None
@@ -209,7 +227,12 @@ class ConnectionOpener:
             try:
                 await transport.authenticate()
             except TRANSPORT_ERRORS as error:
-                raise self._connect_error(address, error, ConnectStep.SASL, transport) from None
+                failure = self._connect_error(address, error, ConnectStep.SASL, transport)
+                # Issuers limit and bill tokens, and a controller may reject one that the brokers accept.
+                is_decisive = logins is self.logins or not self.logins.is_proven
+                if self.tokens is not None and isinstance(failure, AuthenticationError) and is_decisive:
+                    self.tokens.invalidate()
+                raise failure from None
 
         def may_be_wrong() -> bool:
             """Return whether a password was sent that no broker has accepted yet."""
@@ -257,18 +280,27 @@ class ConnectionOpener:
         """Convert a low-level exception to a ConnectError that names the step and the reason."""
         cause = unwrap_error(error)
         if step is ConnectStep.SASL and not isinstance(cause, ssl.SSLError):
-            if self.tokens is not None:
-                self.tokens.invalidate()
             offered = transport.offered_mechanisms if transport is not None else ()
             reason = describe_sasl_error(cause, self.security, offered)
             if reason is not None:
-                is_refused = getattr(cause, "errno", None) == SASL_AUTHENTICATION_FAILED or isinstance(
-                    cause, TokenRejectedError
-                )
-                return (AuthenticationError if is_refused else ConnectError)(str(address), step, reason)
-        if address in self.responded and isinstance(cause, _CLOSED_ERRORS):
-            return ConnectError(str(address), step, "the connection was closed")
-        return ConnectError(str(address), *describe_connect_error(cause, step, self.security))
+                return self._sasl_error(address, cause, reason)
+        kind = classify_connect_error(cause, step, self.security)
+        is_certificate = kind is not None and kind.is_authentication
+        if is_certificate or step in (ConnectStep.TLS, ConnectStep.PROTOCOL):
+            self._tls_reloader.record_failure()  # Some servers reject a certificate without an alert.
+        if address in self.responded and isinstance(cause, _CLOSED_ERRORS) and not is_certificate:
+            return ConnectError(str(address), step, "the connection was closed", kind)
+        return ConnectError(str(address), *describe_connect_error(cause, step, self.security), kind)
+
+    def _sasl_error(self, address: Address, cause: BaseException, reason: str) -> ConnectError:
+        """Return the error for a failed SASL exchange. It is an AuthenticationError if credentials were rejected."""
+        is_rejected = getattr(cause, "errno", None) == SASL_AUTHENTICATION_FAILED
+        if is_rejected and self.tokens is not None:
+            reason = self.tokens.describe_rejection(reason)
+        error_class = (
+            AuthenticationError if is_rejected or isinstance(cause, TokenRejectedError) else ConnectError
+        )
+        return error_class(str(address), ConnectStep.SASL, reason, classify_sasl_error(cause, self.security))
 
 
 @method_aliases(closed="wait_closed")

@@ -10,9 +10,10 @@ import time
 from collections.abc import Sequence
 
 from ktui.adapters.authentication.certificate_validity import client_certificate_validity
+from ktui.adapters.authentication.credential_files import token_path
 from ktui.adapters.authentication.oauth import TokenError
-from ktui.adapters.authentication.security import PasswordLogin, Security
-from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep
+from ktui.adapters.authentication.security import AwsLogin, KerberosLogin, OAuthLogin, PasswordLogin, Security
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind
 from ktui.adapters.common.open_files import TOO_MANY_OPEN_FILES
 from ktui.adapters.common.password_hints import describe_stray_whitespace
 from ktui.adapters.tunnels.tunnel import TunnelError
@@ -22,6 +23,8 @@ _CLIENT_CERTIFICATE_ALERTS = (
     "_CERTIFICATE",
     "_CERTIFICATE_REQUIRED",
     "_CERTIFICATE_UNKNOWN",
+    "_CERTIFICATE_EXPIRED",
+    "_CERTIFICATE_REVOKED",
     "_UNKNOWN_CA",
     "_HANDSHAKE_FAILURE",
 )
@@ -90,6 +93,42 @@ def describe_connect_error(
     if isinstance(error, OSError) and error.strerror:
         return step, _lowercase_first(error.strerror)
     return step, _lowercase_first(str(error)) or type(error).__name__
+
+
+def classify_connect_error(error: BaseException, step: ConnectStep, security: Security) -> FailureKind | None:
+    """Return the kind of a network or TLS error, or None for a tunnel's error, which is only text."""
+    if isinstance(error, TunnelError):
+        return None
+    if isinstance(error, ConnectionRefusedError):
+        return FailureKind.REFUSED
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return FailureKind.SERVER_CERTIFICATE
+    if isinstance(error, ssl.SSLError) and _is_client_certificate_alert(error):
+        return FailureKind.CLIENT_CERTIFICATE
+    is_closed = step is ConnectStep.PROTOCOL and isinstance(error, EOFError | ConnectionError)
+    if is_closed and _certificate_validity_problem(security) is not None:
+        return FailureKind.CLIENT_CERTIFICATE
+    return FailureKind.OTHER
+
+
+def classify_sasl_error(error: BaseException, security: Security) -> FailureKind:
+    """Return the kind of an error that `describe_sasl_error` describes."""
+    if isinstance(error, TokenError):
+        return error.kind
+    if getattr(error, "errno", None) == SASL_AUTHENTICATION_FAILED:
+        match security.login:
+            case KerberosLogin():
+                return FailureKind.KERBEROS
+            case OAuthLogin() as login if token_path(login) is not None:
+                return FailureKind.TOKEN_FILE
+            case OAuthLogin() | AwsLogin():
+                return FailureKind.TOKEN
+    return FailureKind.SASL
+
+
+def _is_client_certificate_alert(error: ssl.SSLError) -> bool:
+    name = getattr(error, "reason", None) or ""
+    return "_ALERT_" in name and name.endswith(_CLIENT_CERTIFICATE_ALERTS)
 
 
 def describe_sasl_error(error: BaseException, security: Security, offered: Sequence[str]) -> str | None:
@@ -169,7 +208,7 @@ def _describe_tls_error(error: ssl.SSLError, security: Security) -> str:
     reason = error.reason or ""
     if reason in _NOT_TLS:
         return f"the port does not use TLS, but security.protocol is {security.protocol}"
-    if "_ALERT_" in reason and reason.endswith(_CLIENT_CERTIFICATE_ALERTS):
+    if _is_client_certificate_alert(error):
         if security.tls.identity is None:
             return "the server appears to require a client certificate (ssl.keystore.location)"
         if (when := _certificate_validity_problem(security)) is not None:

@@ -306,7 +306,10 @@ async def test_a_refused_token_is_a_refusal(
         return verdict(data=b'{"status":"invalid_token"}')
 
     node = stub(authenticate)
-    assert await refusal(node, oauth(endpoint.url)) == '{"status":"invalid_token"}'
+    assert (
+        await refusal(node, oauth(endpoint.url))
+        == f'the broker rejected the token from {endpoint.url}: {{"status":"invalid_token"}}'
+    )
 
 
 @pytest.mark.parametrize(
