@@ -6,6 +6,7 @@ import http.client
 import io
 import ssl
 import time
+import urllib.error
 import urllib.request
 import urllib.response
 from collections.abc import Iterator, Mapping
@@ -16,7 +17,7 @@ from urllib.parse import urlsplit
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.tunnels.idle_sockets import IdleSocketPool
-from ktui.adapters.tunnels.tunnel import Tunnel
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 
 _MAX_RESPONSE_BYTES: Final = 128 << 20
 """The maximum size of a buffered response. It is large because each failed Connect task has a stack trace of
@@ -85,7 +86,8 @@ class _TunnelConnection(http.client.HTTPConnection):
         sent = dict(headers or {})
         if self._idle_pool is not None:
             sent.pop("Connection", None)
-        super().request(method, url, body, sent, **named)
+        with self._explain_tunnel_errors():
+            super().request(method, url, body, sent, **named)
 
     def connect(self) -> None:
         """Reuse an idle socket, or connect (through the tunnel, if there is one) and start TLS if required."""
@@ -100,8 +102,7 @@ class _TunnelConnection(http.client.HTTPConnection):
             self.sock = self._via.open(Address(self.host, self.port), self.timeout)
             self.sock.settimeout(self.timeout)
         if self._tls is not None and self.sock is not None:
-            with self._explain_tunnel_errors():
-                self.sock = self._tls.wrap_socket(self.sock, server_hostname=self._server)
+            self.sock = self._tls.wrap_socket(self.sock, server_hostname=self._server)
 
     def getresponse(self) -> Any:
         """Return the response. If sockets are pooled, it is read completely first."""
@@ -147,6 +148,21 @@ class _TunnelConnection(http.client.HTTPConnection):
             raise self._via.explain_error(Address(self.host, self.port), error) from None
 
 
+class _UnsentTunnelError(urllib.error.URLError, TunnelError):
+    """A tunnel failure before the request was sent, which callers recognize by `URLError`."""
+
+
+@contextmanager
+def _keep_tunnel_errors() -> Iterator[None]:
+    """Keep a tunnel failure a `TunnelError`. Only timing decides whether it occurs while urllib would wrap it."""
+    try:
+        yield
+    except urllib.error.URLError as error:
+        if isinstance(error.reason, TunnelError):
+            raise _UnsentTunnelError(error.reason) from None
+        raise
+
+
 class _HttpHandler(urllib.request.HTTPHandler):
     """A urllib handler for http URLs that supports tunnels and socket reuse."""
 
@@ -155,7 +171,8 @@ class _HttpHandler(urllib.request.HTTPHandler):
         self._connection_factory = partial(_TunnelConnection, via=via, free=free)
 
     def http_open(self, req: urllib.request.Request) -> http.client.HTTPResponse:
-        return self.do_open(self._connection_factory, req)
+        with _keep_tunnel_errors():
+            return self.do_open(self._connection_factory, req)
 
 
 class _HttpsHandler(urllib.request.HTTPSHandler):
@@ -168,4 +185,5 @@ class _HttpsHandler(urllib.request.HTTPSHandler):
 
     def https_open(self, req: urllib.request.Request) -> http.client.HTTPResponse:
         self._tls = self._tls or ssl.create_default_context()
-        return self.do_open(partial(self._connection_factory, tls=self._tls), req)
+        with _keep_tunnel_errors():
+            return self.do_open(partial(self._connection_factory, tls=self._tls), req)
