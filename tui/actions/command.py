@@ -129,10 +129,7 @@ class Command:
     in_replay: bool | None = None
     """True if the command works only in a replay, False if it never does, and None if it works in both modes."""
     yields_key: bool = False
-    """Whether the default key gives way if the user has bound it to another command.
-
-    Set this for every new default key, so that existing configurations stay valid.
-    """
+    """Unused, and kept for released callers. Every default key added after 0.1.0 gives way to the user's bindings."""
     comes_first: bool = False
     """Whether the key binding takes priority over the focused widget."""
 

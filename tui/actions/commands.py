@@ -89,7 +89,7 @@ COMMANDS: Final = (
     Command("mark", "space", "mark", "mark the row; changes apply to marked rows", HelpGroup.SHOWING, words=("mark",),
             is_local=True, where=_ANY_ROW, keywords="select, multi-select, bulk"),
     Command("mark-all", "asterisk", "mark all", "mark all rows that pass the filter", HelpGroup.SHOWING,
-            shown="*", yields_key=True, words=("mark-all",), is_local=True, where=_ANY_LIST, keywords="select all"),
+            shown="*", words=("mark-all",), is_local=True, where=_ANY_LIST, keywords="select all"),
     Command("unmark", "u", "unmark", "unmark all rows", HelpGroup.SHOWING, words=("unmark",), is_local=True,
             keywords="deselect, clear selection"),
     *(command for kind in KINDS for command in kind.commands),

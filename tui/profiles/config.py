@@ -41,6 +41,12 @@ COMMAND_ALIASES: Final = {
     command.words[0]: name for name, command in BY_NAME.items() if command.words[0] != name
 }
 """The `:` words that `[keys]` accepts besides the released names of their commands."""
+_ORIGINAL_KEYS: Final = frozenset({
+    *"0123456789abcdefhilmnopqrstuvwxyzABCDEFKLMNPQRSTUWX", "colon", "comma", "ctrl+d", "ctrl+e", "ctrl+x", "ctrl+z",
+    "equals_sign", "escape", "exclamation_mark", "f1", "full_stop", "greater_than_sign", "left", "left_square_bracket",
+    "less_than_sign", "plus", "question_mark", "right", "right_square_bracket", "slash", "space", "tab",
+})  # fmt: skip
+"""The default keys of 0.1.0. Never add to them: users may have bound any other key, so its default gives way."""
 _DEFAULT_KEYS: Final = {
     name: frozenset((*command.keys.split(","), command.shown))
     for name, command in BY_NAME.items()
@@ -191,19 +197,29 @@ def _parse_keymap(table: ConfigTable) -> Mapping[str, str]:
         name: _parse_keys(keys, configured_name) for name, configured_name in configured_names.items()
     }
     used = {key for bound in bindings.values() for key in bound.split(",")}
-    unbound = {name: "" for name, own in _DEFAULT_KEYS.items() if BY_NAME[name].yields_key and own & used}
+    keymap = _without_taken_keys(used) | bindings
+    all_keys = _DEFAULT_KEYS | {name: frozenset(bound.split(",")) for name, bound in keymap.items()}
     for name, key in bindings.items():
-        for other, taken in {
-            **{command: own for command, own in _DEFAULT_KEYS.items() if command not in unbound},
-            **{command: frozenset(bindings[command].split(",")) for command in bindings},
-        }.items():
+        for other, taken in all_keys.items():
             if other != name and taken.intersection(key.split(",")):
                 other_name = configured_names.get(other, BY_NAME[other].words[0])
                 raise keys.error(
                     configured_names[name],
                     f"{key} is already bound to {other_name}. Bind {other_name} to a different key",
                 )
-    return unbound | bindings
+    return keymap
+
+
+def _without_taken_keys(used: set[str]) -> dict[str, str]:
+    """Return the remaining default keys of each command that loses one to the user's bindings."""
+    remaining = {}
+    for name, command in BY_NAME.items():
+        defaults = command.keys.split(",")
+        # `shown` is another spelling of the first key, such as `*` for `asterisk`.
+        taken = (used | {defaults[0]} if command.shown in used else used) - _ORIGINAL_KEYS
+        if command.keys and taken.intersection(defaults):
+            remaining[name] = ",".join(key for key in defaults if key not in taken)
+    return remaining
 
 
 def normalize_key_name(text: str) -> str | None:

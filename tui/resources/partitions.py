@@ -60,7 +60,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 HelpGroup.CHANGING, words=("elect-unclean",), argument=replace(TOPIC, value="[TOPIC]", needed=""),
                 operation="elect-unclean", opens="views.partitions.unclean.elect", is_local=True,
                 where=CommandLocation("partitions", "Select an offline partition"),
-                yields_key=True, keywords="unclean leader election, force leader, recover offline partition"),
+                keywords="unclean leader election, force leader, recover offline partition"),
         Command("move", "M", "reassign", "move replicas or change replication factor", HelpGroup.CHANGING,
                 words=("reassign", "move"), operation="reassign", opens="views.partitions.changes.move",
                 is_local=True, where=_SELECT,
@@ -70,7 +70,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 "rack-aware placement, throttle reassignment, scale down"),
         Command("balance", "Z", "balance disks", "even out disk usage, or fill a new broker", HelpGroup.CHANGING,
                 words=("balance",), operation="balance-disks", opens="views.balance.changes.balance", is_local=True,
-                yields_key=True, accepts_marks=True, where=CommandLocation("brokers"),
+                accepts_marks=True, where=CommandLocation("brokers"),
                 keywords="balance disks, rebalance disks, rebalance cluster, balance brokers, uneven disks, "
                 "new broker, empty broker, add broker, scale out, expand cluster, cruise control, resume balance"),
         Command("cancel-balance", "", "cancel balance", "stop a running or unfinished balance", HelpGroup.CHANGING,

@@ -350,6 +350,13 @@ def test_keys_accept_an_alias_or_the_released_name_but_not_both(
         read(file, f"[keys]\n{alias} = 'f20'\n{released} = 'f21'")
 
 
+@pytest.mark.parametrize("key", [*"gjkGHIJOVYZ*#-", "asterisk", "ctrl+k", "ctrl+r", "shift+tab", "backspace"])
+def test_every_key_that_was_free_in_the_first_release_can_be_bound(file: Path, key: str) -> None:
+    keymap = read(file, f"[keys]\ncopy = '{key}'").keymap
+    owners = [name for name, command in BY_NAME.items() if key in keymap.get(name, command.keys).split(",")]
+    assert owners == ["copy"]
+
+
 def test_a_default_key_that_was_added_later_yields_to_the_users_binding(file: Path) -> None:
     keymap = read(file, "[keys]\nhistory = 'H'").keymap
     assert keymap == {"history": "H", "abort-transaction": ""}
