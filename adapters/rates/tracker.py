@@ -130,7 +130,7 @@ class TopicRateTracker:
             self.rates[index] = 0.0
             self.stamps[index] = inf
         elif self.stamps[index] == inf:
-            self._offsets[index] = UNKNOWN  # The new leader may have a shorter log.
+            # The retired offset stays until a sample replaces it, because stale metadata can name a dead leader.
             self.rates[index] = nan
             self.stamps[index] = NEVER
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import secrets
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -25,6 +26,11 @@ from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+
+def unique(topic: str) -> str:
+    """Return a new name for each attempt, because a failed one leaves its topics on the shared cluster."""
+    return f"{topic}-{secrets.token_hex(2)}"
 
 
 def wait_for_state(console: Live, topic: str, *, isr: set[int] | None = None, offline: bool = False) -> None:
@@ -113,7 +119,7 @@ def elect_on_the_command_line(real: Real, read: str, unread: str) -> None:
 
 def test_the_forecast_matches_the_real_loss(healed: Sandbox, tmp_path: Path) -> None:
     real = Real.of(healed, tmp_path)
-    topics = seen, read, unread = ("loss-seen", "loss-read", "loss-unread")
+    topics = seen, read, unread = [unique(name) for name in ("loss-seen", "loss-read", "loss-unread")]
     for topic in topics:
         real.client.create(topic, assignment=[[2, 3]], settings={"min.insync.replicas": "1"})
         real.produce(topic, 10)
@@ -153,7 +159,7 @@ def test_the_forecast_matches_the_real_loss(healed: Sandbox, tmp_path: Path) -> 
 
 
 def test_kafka_elects_the_first_live_replica_and_not_the_longest_log(healed: Sandbox, tmp_path: Path) -> None:
-    real, topic = Real.of(healed, tmp_path), "loss-by-order"
+    real, topic = Real.of(healed, tmp_path), unique("loss-by-order")
     real.client.create(topic, assignment=[[3, 2, 1]], settings={"min.insync.replicas": "1"})
     with Live(target(healed.bootstrap_servers)) as console:
         for broker, isr in ((2, {1, 2, 3}), (1, {1, 3})):
@@ -183,7 +189,7 @@ def test_kafka_elects_the_first_live_replica_and_not_the_longest_log(healed: San
 
 def test_one_key_leads_from_the_problem_to_the_election(healed: Sandbox, tmp_path: Path) -> None:
     """With min.insync.replicas=2, broker 3 stays eligible on KRaft, where only one topic needs the election."""
-    real, lossy, eligible = Real.of(healed, tmp_path), "by-key", "still-eligible"
+    real, lossy, eligible = Real.of(healed, tmp_path), unique("by-key"), unique("still-eligible")
     for topic, min_isr in ((lossy, "1"), (eligible, "2")):
         real.client.create(topic, assignment=[[2, 3]], settings={"min.insync.replicas": min_isr})
     command = ktui("-b", healed.bootstrap_servers, "--screen", "problems")

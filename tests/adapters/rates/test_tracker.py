@@ -143,7 +143,7 @@ def test_offsets_between_samples() -> None:
     assert made.offset_at(1, 2.5) is None
 
 
-def test_the_last_end_offset_is_kept_only_while_the_partition_is_offline() -> None:
+def test_the_last_end_offset_is_kept_until_a_new_sample_replaces_it() -> None:
     one = track(1, 2)
     one.record_epochs((0, 1), (7, 7))
     one.record_offsets((0, 1), (40, 0), 1.0)
@@ -151,4 +151,8 @@ def test_the_last_end_offset_is_kept_only_while_the_partition_is_offline() -> No
     one.update_metadata(topic(leaders=(-1, -1)))
     assert one.last_end_offsets().samples == {0: (40, 7), 1: (0, 7)}
     one.update_metadata(topic(leaders=(3, -1)))
-    assert one.last_end_offsets().samples == {1: (0, 7)}
+    assert one.last_end_offsets().samples == {0: (40, 7), 1: (0, 7)}
+    one.record_epochs((0,), (9,))
+    one.record_offsets((0,), (50,), 2.0)
+    assert one.last_end_offsets().samples == {0: (50, 9), 1: (0, 7)}
+    assert one.rates[0] != one.rates[0]  # The new leader may have another log, so the rate is unknown.
