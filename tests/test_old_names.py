@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.changes.operation import Operation
 from ktui.aliases import method_aliases
 
 RELEASED = Path(__file__).parent / "support" / "released_names.txt"
@@ -127,6 +128,65 @@ def test_a_method_alias_finds_the_override_of_a_subclass() -> None:
 
     assert (Base().wish(), derived.wish(), derived.is_locked) == ("base", "derived", True)
     assert Derived.wish is Derived.retry_now
+
+
+def test_released_members_type_aliases_and_parameters_still_work() -> None:
+    releases = sorted(RELEASED.with_name("released_api").glob("*.json.gz"))
+    tool = Path(__file__).parent / "tools" / "released_api.py"
+    done = subprocess.run(
+        [sys.executable, tool, "check", *releases], capture_output=True, text=True, check=False
+    )
+
+    assert len(releases) >= 2
+    assert (done.stdout.splitlines(), done.stderr, done.returncode) == ([], "", 0)
+
+
+@method_aliases(old="new")
+class Renamed:
+    def __init_subclass__(cls, label=None):
+        cls.label = label
+
+    def new(self):
+        return ["base"]
+
+
+def override(name, base, label):
+    def method(self):
+        return [label, *getattr(super(subclass, self), name)()]
+
+    subclass = type("Subclass", (base,), {name: method})
+    return subclass
+
+
+@pytest.mark.parametrize("names", ["old", "old old", "old new", "new old", "new old old new"])
+def test_each_override_in_a_chain_runs_once_under_either_name(names) -> None:
+    cls = Renamed
+    for depth, name in enumerate(names.split()):
+        cls = override(name, cls, depth)
+
+    assert cls().new() == [*reversed(range(len(names.split()))), "base"]
+
+
+def test_a_mixin_overrides_a_renamed_method_and_the_base_keeps_its_subclass_hook() -> None:
+    class Mixin:
+        def old(self):
+            return ["mixin", *super().old()]
+
+    class Mixed(Mixin, Renamed, label="kept"):
+        pass
+
+    assert (Mixed().new(), Mixed().old(), Mixed.label) == (["mixin", "base"], ["mixin", "base"], "kept")
+
+
+def test_an_abstract_method_can_be_implemented_under_its_released_name() -> None:
+    class Custom(Operation):
+        def subject(self, change): ...
+        def words(self, change): ...
+        def parameters(self, plan, change): ...
+        async def plan(self, context, change): ...
+        async def apply(self, context, plan, change): ...
+
+    assert not Custom.__abstractmethods__
 
 
 def test_an_unknown_name_in_a_current_module_is_an_import_error() -> None:

@@ -69,7 +69,7 @@ _STAGGER_S: Final = 1.0
 """How long an address may be silent before the next address of the same host name is tried in parallel."""
 
 
-@method_aliases(try_other_reading="allow_other_encoding")
+@method_aliases(answered="responded", try_other_reading="allow_other_encoding")
 class ConnectionOpener:
     """A factory for authenticated connections to one cluster.
 

@@ -1,0 +1,131 @@
+"""Record the public Python API of a release, and find what the current code breaks.
+
+    PYTHONPATH=CHECKOUT/src python tests/tools/released_api.py record FILE.json.gz
+    python tests/tools/released_api.py check FILE.json.gz...
+
+The API consists of modules, type aliases, functions, classes, their members and their parameters, but not constants.
+"""
+
+from __future__ import annotations
+
+import ast
+import dis
+import gzip
+import inspect
+import json
+import pkgutil
+import sys
+import warnings
+from collections.abc import Iterator
+from functools import cache
+from importlib import import_module
+from itertools import pairwise
+from pathlib import Path
+
+import ktui
+
+Signature = dict[str, list[str]]
+
+
+def signature_of(target: object) -> Signature | None:
+    """Return the names of a callable's positional, keyword and required parameters, or None if they are unknown."""
+    if not (inspect.isfunction(target) or inspect.ismethod(target) or inspect.isclass(target)):
+        return None
+    constructor = target.__init__ if inspect.isclass(target) else target
+    if inspect.isclass(target) and issubclass(target, tuple):
+        constructor = target.__new__
+    # Inherited signatures change with Python and the libraries.
+    if not inspect.isroutine(constructor) or not _is_defined_by_ktui(constructor):
+        return None
+    parameters = inspect.signature(constructor).parameters.values()
+    named = [
+        p
+        for p in parameters
+        if p.kind in (p.POSITIONAL_OR_KEYWORD, p.KEYWORD_ONLY)
+        and p.name not in ("self", "cls")
+        and p.name[0] != "_"
+    ]
+    return {
+        "positional": [p.name for p in named if p.kind is p.POSITIONAL_OR_KEYWORD],
+        "keyword": [p.name for p in named if p.kind is p.KEYWORD_ONLY],
+        "required": [p.name for p in named if p.default is p.empty],
+    }
+
+
+def _is_defined_by_ktui(function: object) -> bool:
+    module = getattr(function, "__module__", "builtins")
+    # The constructors that `@frozen` generates have no module.
+    return inspect.isfunction(function) if module is None else module.startswith(("ktui", "namedtuple_"))
+
+
+@cache
+def members_of(cls: type) -> set[str]:
+    """Return the public names that a class defines, and the attributes that its methods assign."""
+    names = set(vars(cls))
+    for method in filter(inspect.isfunction, vars(cls).values()):
+        for load, store in pairwise(dis.get_instructions(method)):
+            loaded = load.argval if isinstance(load.argval, tuple) else (load.argval,)
+            if store.opname == "STORE_ATTR" and loaded[-1:] == ("self",):
+                names.add(store.argval)
+    return {name for name in names if not name.startswith("_")}
+
+
+def public_api() -> Iterator[tuple[str, Signature | None]]:
+    for info in pkgutil.walk_packages(ktui.__path__, "ktui."):
+        if "._" in info.name:
+            continue
+        try:
+            module = import_module(info.name)
+        except ImportError:  # It needs an extra that is not installed.
+            continue
+        for node in ast.parse(inspect.getsource(module)).body:
+            variable = node.targets[0] if isinstance(node, ast.Assign) else getattr(node, "target", None)
+            name = getattr(node, "name", None) or getattr(variable, "id", "_")
+            if name.startswith("_") or name.isupper() or not hasattr(module, name):
+                continue
+            target = getattr(module, name)
+            yield f"{info.name}:{name}", None if variable else signature_of(target)
+            if isinstance(node, ast.ClassDef):
+                for member in sorted(members_of(target)):
+                    yield f"{info.name}:{name}.{member}", signature_of(getattr(target, member, None))
+
+
+def breakage(path: str, released: Signature | None) -> str | None:
+    """Return how the current code breaks a released name, or None if it does not."""
+    module, _, qualified_name = path.partition(":")
+    name, _, member = qualified_name.partition(".")
+    try:
+        target = getattr(import_module(module), name)
+    except (ImportError, AttributeError):
+        return "is missing"
+    if member:
+        if not hasattr(target, member) and not any(member in members_of(cls) for cls in target.__mro__):
+            return "is missing"
+        target = getattr(target, member, None)
+    if released is None or (current := signature_of(target)) is None:
+        return None
+    if current["positional"][: len(released["positional"])] != released["positional"]:
+        return f"takes {current['positional']} instead of {released['positional']}"
+    if lost := set(released["keyword"]) - {*current["positional"], *current["keyword"]}:
+        return f"no longer accepts {sorted(lost)}"
+    if added := set(current["required"]) - set(released["required"]):
+        return f"now requires {sorted(added)}"
+    return None
+
+
+def main(command: str, *files: str) -> None:
+    warnings.simplefilter("ignore", DeprecationWarning)
+    if command == "record":
+        Path(*files).write_bytes(gzip.compress(json.dumps(dict(public_api()), indent=0).encode(), mtime=0))
+        return
+    api = {}
+    # The later release wins where two disagree, as they do about the order of `PollState`'s fields.
+    for file in files:
+        api |= json.loads(gzip.decompress(Path(file).read_bytes()))
+    for path, released in api.items():
+        if problem := breakage(path, released):
+            sys.stdout.write(f"{path} {problem}\n")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
