@@ -25,7 +25,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, with_message
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
@@ -158,25 +158,11 @@ class FenceProducerOperation(Operation[FenceProducer]):
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: FenceProducer) -> ChangeEvidence:
         context.report_sent(plan)
-        name, attempts = change.transactional_id, _FenceAttempts(context, change)
-        await context.patience.poll_until(attempts.send, bool)
-        is_fenced = attempts.is_confirmed or await context.wait_for_proof(
-            Proof(True, attempts.read_is_fenced)
-        )
-        if attempts.state == "PrepareAbort" and not attempts.is_confirmed:
-            text = (
-                f"Fenced {name}, but its coordinator has not written all abort markers yet. Check that its "
-                "partitions have a leader and enough in-sync replicas."
-            )
-            return ChangeEvidence(attempts.lost, is_fenced, done=text, is_whole=False)
-        return ChangeEvidence(
-            attempts.lost or (None if is_fenced else "The coordinator stayed busy with the transaction."),
-            is_fenced,
-            done=f"Fenced {name} and aborted its transaction."
-            if attempts.has_seen_abort
-            else f"Fenced {name}. It has no open transaction now.",
-            unknown=f"It is unknown whether {name} was fenced.",
-        )
+        attempts = _FenceAttempts(context, change, _planned(change))
+        await context.patience.poll_until(attempts.send_if_unchanged, bool)
+        if attempts.lost is not None:
+            await context.wait_for_proof(Proof(True, attempts.read_is_fenced))
+        return attempts.evidence()
 
 
 @dataclass
@@ -184,17 +170,30 @@ class _FenceAttempts:
     """The InitProducerId requests of one change, and what they and the coordinator have shown so far.
 
     The coordinator responds with CONCURRENT_TRANSACTIONS while it aborts the open transaction, but also while it
-    is busy with anything else. The request is therefore repeated until it succeeds.
+    is busy with anything else. An abort is no proof either, because with transaction.version 2 a producer's own
+    abort raises its epoch too. The request is therefore repeated, but only while it would reach nothing new.
     """
 
     context: ApplyContext
     change: FenceProducer
+    current: Transaction
+    """The coordinator's latest state for the ID."""
     is_confirmed: bool = False
     lost: str | None = None
-    state: str | None = None
-    """The coordinator's latest state for the ID, once its epoch has changed."""
-    has_seen_abort: bool = False
+    aborted: Transaction | None = None
+    """The latest state that showed the abort of the planned transaction."""
     _may_be_applied: bool = False
+
+    async def send_if_unchanged(self) -> bool:
+        """Send the request unless the ID is busy or has moved on since the plan, and return whether to stop."""
+        if self._may_be_applied:
+            if await best_effort(self.read_is_fenced(), within_s=self.context.timeout_s) is UNKNOWN:
+                return False
+            if not self._is_as_planned():
+                return True
+            if self.current.state in COMPLETING_STATES:
+                return False
+        return await self.send()
 
     async def send(self) -> bool:
         """Send the request once, and return whether to stop. Raises AdapterError only if nothing was applied."""
@@ -218,14 +217,76 @@ class _FenceAttempts:
         return True
 
     async def read_is_fenced(self) -> bool:
-        """Return whether the coordinator reports a new epoch that did not come from a commit."""
-        planned = _planned(self.change)
-        _, current = await _find_transaction(self.context.admin, self.change, [self.change.coordinator])
-        if (current.producer_id, current.producer_epoch) == (planned.producer_id, planned.producer_epoch):
-            return False
-        self.state = current.state
-        self.has_seen_abort |= current.state in _ABORT_STATES
-        return current.state in _ABORT_STATES or current.state == "Empty"
+        """Describe the ID, and return whether the planned producer has been replaced."""
+        _, self.current = await _find_transaction(self.context.admin, self.change, [self.change.coordinator])
+        if self._shows_planned_abort():
+            self.aborted = self.current
+        return self._is_replaced()
+
+    def evidence(self) -> ChangeEvidence:
+        """Return what the responses and the coordinator's latest state prove."""
+        name, epoch = self.change.transactional_id, self.current.producer_epoch
+        unknown = f"It is unknown whether {name} was fenced."
+        if self.is_confirmed or self._is_replaced():
+            done = f"Fenced {name}. It has no open transaction now."
+            if self.aborted is not None:
+                done = f"Fenced {name} and aborted its transaction."
+            note = (
+                f"A producer with a newer epoch ({epoch}) has since taken over the ID, and was left running."
+            )
+            return ChangeEvidence(
+                self.lost, True, done=done, notes=() if self.is_confirmed or self.lost else (note,)
+            )
+        if not self._is_as_planned():
+            reason = (
+                f"The transaction of {name} is no longer as planned (now {self.current.state}, epoch {epoch}), so "
+                "the request was not repeated. Check whether the application has restarted before you try again."
+            )
+        elif self.current.state == "PrepareAbort" and self.lost is None:
+            text = (
+                f"The transaction of {name} is being aborted, but its coordinator has not written all abort markers "
+                "yet. Check that its partitions have a leader and enough in-sync replicas."
+            )
+            return ChangeEvidence(None, True, done=text, is_whole=False)
+        else:
+            reason = "The coordinator stayed busy with the transaction."
+        notes = (
+            ()
+            if self.aborted is None
+            else ("The planned transaction was aborted, possibly by its producer.",)
+        )
+        return ChangeEvidence(self.lost or reason, False, unknown=unknown, notes=notes)
+
+    def _shows_planned_abort(self) -> bool:
+        planned, current = _planned(self.change), self.current
+        return (
+            planned.state == ONGOING
+            and current.state in _ABORT_STATES
+            and current.started_at == planned.started_at
+        )
+
+    def _is_as_planned(self) -> bool:
+        """Return whether the ID is still in the planned state, or shows the abort of the planned transaction."""
+        planned, current = _planned(self.change), self.current
+        return self._shows_planned_abort() or (
+            _producer(current) == _producer(planned)
+            and (current.state, current.started_at) == (planned.state, planned.started_at)
+            and _topics(current) <= _topics(planned)
+        )
+
+    def _is_replaced(self) -> bool:
+        """Return whether the ID was initialized again, or has a newer epoch than the abort that the request began."""
+        if self.current.state == "Empty":
+            return _producer(self.current) != _producer(_planned(self.change))
+        return (
+            self.lost is None
+            and self.aborted is not None
+            and _producer(self.current) != _producer(self.aborted)
+        )
+
+
+def _producer(transaction: Transaction) -> tuple[int, int]:
+    return transaction.producer_id, transaction.producer_epoch
 
 
 def _planned(change: FenceProducer) -> Transaction:

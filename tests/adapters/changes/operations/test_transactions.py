@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import replace
 
 import pytest
 
@@ -193,3 +194,63 @@ async def test_fencing_is_incomplete_while_the_markers_cannot_be_delivered(
     outcome = await executor.apply(await executor.plan(FENCE), typed="payer")
     assert outcome.state is OutcomeState.INCOMPLETE
     assert "has not written all abort markers" in outcome.sentence
+
+
+ABORTING = CoordinatorState(8, "PrepareAbort", (("orders", 1),), epoch=3)
+ABORTED = CoordinatorState(8, "CompleteAbort", epoch=3)
+RESTARTED = CoordinatorState(8, "Ongoing", (("payments", 0),), epoch=4, started_at=2_000)
+
+
+def fail_first_fence(fake: LittleTransactions, code: ErrorCode, *states: CoordinatorState) -> None:
+    """Fail the first InitProducerId with `code`, and then report the next of `states` for each description."""
+    answers, pending = fake.admin.link.answers, list(states)
+    init, describe = answers[ApiKey.INIT_PRODUCER_ID], answers[ApiKey.DESCRIBE_TRANSACTIONS]
+
+    def describe_next(request: object) -> Mapping[str, object]:
+        if pending:
+            fake.states["payer"] = replace(pending.pop(0))
+        return describe(request)
+
+    def fail(_: object) -> Mapping[str, object]:
+        answers.update({ApiKey.INIT_PRODUCER_ID: init, ApiKey.DESCRIBE_TRANSACTIONS: describe_next})
+        return {"error_code": code}
+
+    answers[ApiKey.INIT_PRODUCER_ID] = fail
+
+
+@pytest.mark.parametrize(
+    ("last", "requests"), [(ABORTED, 2), (RESTARTED, 1), (CoordinatorState(8, "Empty", epoch=4), 1)]
+)
+async def test_fencing_is_repeated_only_if_the_application_has_not_restarted(
+    fake: LittleTransactions, operator_of: Make, last: CoordinatorState, requests: int
+) -> None:
+    fail_first_fence(fake, ErrorCode.CONCURRENT_TRANSACTIONS, ABORTING, last)
+    executor = operator_of()
+    outcome = await executor.apply(await executor.plan(FENCE), typed="payer")
+    assert (outcome.state, len(fake.admin.link.changes)) == (OutcomeState.DONE, requests)
+    assert ("left running" in " ".join(outcome.notes)) == (requests == 1)
+
+
+@pytest.mark.parametrize(
+    ("code", "states"),
+    [
+        (ErrorCode.COORDINATOR_NOT_AVAILABLE, [ABORTING]),
+        (ErrorCode.COORDINATOR_NOT_AVAILABLE, [ABORTED]),
+        (ErrorCode.COORDINATOR_NOT_AVAILABLE, [ABORTED, RESTARTED]),
+        (ErrorCode.CONCURRENT_TRANSACTIONS, [RESTARTED]),
+        (ErrorCode.CONCURRENT_TRANSACTIONS, [ABORTED, replace(RESTARTED, epoch=3)]),
+        (ErrorCode.CONCURRENT_TRANSACTIONS, [CoordinatorState(8, "CompleteCommit", epoch=3)]),
+        (
+            ErrorCode.CONCURRENT_TRANSACTIONS,
+            [CoordinatorState(8, "Ongoing", (("orders", 1), ("payments", 0)))],
+        ),
+    ],
+)
+async def test_a_state_that_the_producer_can_reach_by_itself_is_no_proof_of_fencing(
+    fake: LittleTransactions, operator_of: Make, code: ErrorCode, states: list[CoordinatorState]
+) -> None:
+    fail_first_fence(fake, code, *states)
+    executor = operator_of()
+    with pytest.raises(UnknownOutcomeError):
+        await executor.apply(await executor.plan(FENCE), typed="payer")
+    assert len(fake.admin.link.changes) == 1
