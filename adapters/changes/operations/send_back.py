@@ -39,12 +39,13 @@ from ktui.adapters.changes.topic_checks import format_count, require_topic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
-from ktui.adapters.client.requests.produce import is_authorized_for
+from ktui.adapters.client.requests.produce import may_write_to
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
     NoResponseError,
     NothingToDoError,
+    NotSupportedError,
     RequestError,
     UnknownOutcomeError,
 )
@@ -209,9 +210,8 @@ class SendBackOperation(Operation[SendBack]):
         faults = log.error_messages()
         if not choice.letters:
             raise _nothing_to_send_error(change, choice, faults)
-        check_authorization = partial(is_authorized_for, transactional_id=change.transactional_id)
-        choice.in_transactions = not change.without_transactions and await admin.client.on_any_broker(
-            ApiKey.INIT_PRODUCER_ID, check_authorization
+        choice.in_transactions = not change.without_transactions and await _may_use_transactions(
+            admin, change
         )
         readers = {
             target.topic.name: unknown_to_none(
@@ -285,6 +285,15 @@ class SendBackOperation(Operation[SendBack]):
             except AdapterError as error:
                 return _handle_send_error(change, error, sender.due)
         return _build_evidence(change, sender)
+
+
+async def _may_use_transactions(admin: AdminClient, change: SendBack) -> bool:
+    """Return whether the transactional ID can be used, without fencing another run that is using it."""
+    probe = partial(may_write_to, transactional_id=change.transactional_id)
+    try:
+        return await admin.client.on_any_broker(ApiKey.END_TXN, probe)
+    except NotSupportedError:
+        return False
 
 
 async def _select_letters(

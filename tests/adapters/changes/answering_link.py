@@ -19,6 +19,8 @@ QUESTIONS = frozenset({
     ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS,
     ApiKey.DESCRIBE_PRODUCERS, ApiKey.LIST_TRANSACTIONS, ApiKey.DESCRIBE_TRANSACTIONS,
 })  # fmt: skip
+NO_SUCH_PRODUCER = 2**63 - 1
+"""The producer ID in an EndTxn request that only checks a permission."""
 Answering = Callable[[Any], Mapping[str, Any]]
 
 
@@ -39,7 +41,7 @@ class AnsweringLink:
             for api, read in self.sent
             if api not in QUESTIONS
             and not getattr(read, "validate_only", False)
-            and getattr(read, "transaction_timeout", True)  # without any it only asks for the right
+            and getattr(read, "producer_id", None) != NO_SUCH_PRODUCER
         ]
 
     def answer(self, api: ApiKey, answering: Answering) -> None:

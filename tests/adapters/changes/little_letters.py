@@ -13,6 +13,7 @@ from aiokafka.record.default_records import DefaultRecordBatch, DefaultRecordBat
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from tests.adapters.changes.answering_link import NO_SUCH_PRODUCER
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import with_groups
 from tests.support.clients.dead_letters import Headers, connect_headers
@@ -164,12 +165,6 @@ class LittleLetters:
     def _init(self, request: Any) -> Mapping[str, Any]:
         if request.transactional_id is not None and not self.allows_transactions:
             return {"error_code": ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED}
-        if not request.transaction_timeout:
-            return {
-                "error_code": self.errors.get(
-                    ApiKey.INIT_PRODUCER_ID, (ErrorCode.INVALID_TRANSACTION_TIMEOUT,)
-                )[0]
-            }
         if code := self._code(ApiKey.INIT_PRODUCER_ID):
             return {"error_code": code}
         self._finish("aborted")
@@ -214,6 +209,10 @@ class LittleLetters:
         }
 
     def _end(self, request: Any) -> Mapping[str, Any]:
+        if not self.allows_transactions:
+            return {"error_code": ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED}
+        if request.producer_id == NO_SUCH_PRODUCER:
+            return {"error_code": ErrorCode.NOT_COORDINATOR}
         code = self._code(ApiKey.END_TXN, request.producer_epoch)
         if not code:
             self.transactions += 1

@@ -277,7 +277,7 @@ def test_a_batch_that_is_refused_is_aborted_and_sent_by_the_next_run(stage: Stag
     assert outcome.state is OutcomeState.INCOMPLETE
     assert "Sent 2 of 6" in outcome.sentence
     assert "min.insync.replicas" in outcome.sentence
-    assert [read.committed for api, read in stage.little.admin.link.sent if api is ApiKey.END_TXN] == [
+    assert [read.committed for api, read in stage.little.admin.link.changes if api is ApiKey.END_TXN] == [
         True,
         False,
     ]
@@ -475,3 +475,15 @@ def test_values_that_cannot_be_used(given: dict[str, Any]) -> None:
     change = SendBack(DLQ, **given)
     with pytest.raises(ConfigError):
         operation_for(change).check(change)
+
+
+def test_planning_does_not_fence_another_run(stage: Stage) -> None:
+    """Like Redpanda, the fake raises the epoch for every InitProducerId, even with an invalid timeout."""
+    assert "may be duplicated" not in " ".join(stage.plan().warnings)
+    assert stage.little.epoch == 0
+
+
+def test_a_server_without_transactions_gets_plain_writes(stage: Stage) -> None:
+    del stage.little.admin.link.answers[ApiKey.END_TXN]
+    stage.send()
+    assert stage.seen == ALL
