@@ -8,13 +8,14 @@ from typing import Any, Final
 
 import click
 
-from ktui.tui.cli.context_keys import DRY_RUN
+from ktui.tui.cli.context_keys import DRY_RUN, VALIDATE_ONLY
 from ktui.tui.cli.help_pages import CliCommand
 
 ROOT_ARGUMENTS: Final = "ktui.root_arguments"
 """The key in `Context.meta` under which the root command keeps the whole command line."""
 FORWARDED_ARG_COUNT: Final = "ktui.handed_on_count"
 """The key in `Context.meta` for the number of arguments that the root command prepended to a command's own."""
+_PREVIEW_FLAGS: Final = {"--dry-run": DRY_RUN, "--validate-only": VALIDATE_ONLY}
 _REPEATABLE_FLAGS: Final = frozenset({
     "--timeout", "--log-file", "--log-level", "--command-config", "--controller-command-config", "--zk-config",
     "--confirm", "--wait", "--rate", "--max-record-size",
@@ -41,14 +42,14 @@ class StrictCommand(CliCommand):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         typed = self.native_args(ctx, args[ctx.meta.get(FORWARDED_ARG_COUNT, 0) :])
-        mentions_dry_run = "--dry-run" in args  # The parser consumes the list.
+        preview_flags = [flag for flag in _PREVIEW_FLAGS if flag in args]  # The parser consumes the list.
         rest = super().parse_args(ctx, args)
         if ctx.resilient_parsing:
             return rest
-        if mentions_dry_run and ctx.params.get(DRY_RUN) is False:
+        if lost := [flag for flag in preview_flags if ctx.params.get(_PREVIEW_FLAGS[flag]) is False]:
             # In `--key $UNSET --dry-run`, click takes the flag as the key, and the change would be applied.
             raise click.UsageError(
-                "--dry-run was read as a value, so nothing was changed. Check that the option before it has a "
+                f"{lost[0]} was read as a value, so nothing was changed. Check that the option before it has a "
                 "value, and that it does not follow '--'.",
                 ctx,
             )

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 import click
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.context_keys import VALIDATE_ONLY
 from ktui.tui.cli.exits import print_note, run_command
 from ktui.tui.cli.options import connection_options, dry_run_option, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
@@ -22,7 +23,6 @@ if TYPE_CHECKING:
     from ktui.adapters.parsing.fields import AnyField, Field
 
 CONFIRMED: Final = "confirmed"
-_VALIDATE_ONLY: Final = "validate_only"
 _PREFERRED_FLAGS: Final = {("moves", "--move"): "--assignment", ("keys", "--limit"): "--quota"}
 """Flags in Kafka's terms for options that were released under other names, by field name and released flag.
 
@@ -96,7 +96,7 @@ class ChangeCommand(StrictCommand):
         from ktui.adapters.changes.registry import operation_for
         from ktui.tui.cli.changes.run_change import change_cluster
 
-        confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(_VALIDATE_ONLY, False)
+        confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(VALIDATE_ONLY, False)
         change = operation.build_change(parse_field_values(operation, given))
         operation_for(change).check(change)
         run_command(
@@ -161,7 +161,7 @@ def _safety_options(operation: Operation[Any]) -> Iterator[click.Parameter]:
         yield click.Option(["--confirm", CONFIRMED], metavar=metavar, help=text)
     if operation.can_be_tried:
         text = "Validate the change on the cluster without applying it."
-        yield click.Option(["--validate-only", _VALIDATE_ONLY], is_flag=True, help=text)
+        yield click.Option(["--validate-only", VALIDATE_ONLY], is_flag=True, help=text)
 
 
 def is_given(value: object) -> bool:

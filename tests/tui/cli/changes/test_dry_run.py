@@ -185,10 +185,12 @@ def test_a_deletion_warns_about_recent_writes_in_a_dry_run_and_in_its_prompt(
         "produce --topic orders -b 127.0.0.1:1 --key --dry-run",
         "quota set -b 127.0.0.1:1 --producer-rate 1M --user --dry-run",
         "group reset -b 127.0.0.1:1 --to-latest --execute -- -billing --dry-run",
+        "quota set -b 127.0.0.1:1 --producer-rate 1M --user --validate-only",
+        "topic create orders -b 127.0.0.1:1 --config --validate-only",
     ],
 )
 def test_a_dry_run_flag_is_never_taken_as_a_value(line: str) -> None:
-    with pytest.raises(click.UsageError, match="--dry-run was read as a value"):
+    with pytest.raises(click.UsageError, match=f"{line.split()[-1]} was read as a value"):
         command_line().main(line.split(), standalone_mode=False)
 
 
