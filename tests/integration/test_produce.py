@@ -266,3 +266,40 @@ def test_a_broker_that_dies_costs_no_record_and_doubles_none(healed: Sandbox, tm
         assert running.wait(90) == 0, running.stderr.read() if running.stderr else ""
     numbers = sorted(int(stored.value or b"-1") for stored in own_topic.read())
     assert numbers == list(range(total))
+
+
+def compacted_by_librdkafka(cluster: Sandbox, state: Path) -> OwnTopic:
+    """Create a compacted topic with the keys k0 to k39, placed by librdkafka's default partitioner."""
+    topic = OwnTopic(cluster, f"compacted-{random.randrange(10**9)}", state)
+    make_topic(cluster, topic.topic, **{"cleanup.policy": "compact"})
+    producer = Producer({"bootstrap.servers": cluster.bootstrap_servers})
+    for number in range(40):
+        producer.produce(topic.topic, b"v", b"k%d" % number)
+    assert producer.flush(SERVER_PATIENCE_S) == 0
+    return topic
+
+
+def test_tombstones_reach_the_keys_that_librdkafka_wrote(cluster: Sandbox, tmp_path: Path) -> None:
+    topic = compacted_by_librdkafka(cluster, tmp_path)
+    lines = b"".join(b"k%d:NULL\n" % number for number in range(40))
+    options = ("--key-separator", ":", "--null-marker", "NULL")
+
+    def live_keys() -> int:
+        latest = {(record.partition, record.key): record.value for record in topic.read()}
+        return sum(value is not None for value in latest.values())
+
+    default = topic.produce(lines, *options)
+    assert (default.returncode, "--partitioner crc32" in default.stderr) == (0, True), default.stderr
+    assert f"{live_keys()} of 40" in default.stderr
+    inferred = topic.produce(lines, *options, "--partitioner", "AUTO")
+    assert (inferred.returncode, inferred.stderr, live_keys()) == (0, "", 0)
+
+
+def test_an_import_warns_of_retention_and_moved_keys(cluster: Sandbox, tmp_path: Path) -> None:
+    topic = OwnTopic(cluster, f"restored-{random.randrange(10**9)}", tmp_path)
+    make_topic(cluster, topic.topic, **{"retention.ms": "86400000"})
+    record = {"key": "k", "value": "v", "timestamp": round(time.time() - 2 * 86_400) * 1000}
+    lines = "\n".join(json.dumps({**record, "partition": index}) for index in range(PARTITIONS))
+    done = topic.produce(lines.encode(), "--json", "--keep-timestamp")
+    assert (done.returncode, json.loads(done.stdout)["records"]) == (0, PARTITIONS)
+    assert (done.stderr.count("retention.ms=86400000"), done.stderr.count("--keep-partition")) == (1, 1)

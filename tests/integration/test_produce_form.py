@@ -7,8 +7,9 @@ import re
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.records.partitioning.partitioners import partition_for_key
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.test_produce import OwnTopic, new_topic
+from tests.integration.test_produce import OwnTopic, compacted_by_librdkafka, new_topic
 from tests.support.programs.terminal import Terminal, ktui
 
 WITHIN_S: Final = 60.0
@@ -57,3 +58,23 @@ def assert_written(own_topic: OwnTopic) -> None:
     assert {one.partition for one in records if one.value} == {3}
     lines = [json.loads(line) for line in (own_topic.state / "ktui" / "audit.jsonl").read_text().splitlines()]
     assert [line["outcome"] for line in lines if line.get("outcome")] == ["done", "done"]
+
+
+def test_the_form_asks_before_a_tombstone_misses_its_key(cluster: Sandbox, tmp_path: Path) -> None:
+    topic = compacted_by_librdkafka(cluster, tmp_path)
+    live = next(
+        one for one in topic.read() if partition_for_key("murmur2", one.key or b"", 4) != one.partition
+    )
+    assert live.key is not None
+    command = ktui("-b", cluster.bootstrap_servers)
+    with Terminal(command, columns=80, rows=24, env={"XDG_STATE_HOME": str(tmp_path)}) as terminal:
+        terminal.wait_for("● OK", WITHIN_S)
+        terminal.type(f":produce {topic.topic}")
+        terminal.press("enter")
+        fill(terminal, live.key.decode(), NEXT_CHOICE, "", "", "")
+        terminal.wait_for(f"This key is in partition {live.partition}", WITHIN_S)
+        terminal.press(str(live.partition), "ctrl+s")
+        terminal.wait_for(f"Written to {topic.topic}", WITHIN_S)
+    assert [(one.key, one.partition) for one in topic.read() if one.value is None] == [
+        (live.key, live.partition)
+    ]

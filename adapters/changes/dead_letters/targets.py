@@ -22,12 +22,11 @@ from ktui.adapters.records.partitioning.learner import (
     PartitionerLearner,
     PartitionGrowthDetector,
 )
-from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
 from ktui.frozen import frozen
 
-_DEFAULT_PARTITIONER: Final = "murmur2"
 _SAMPLE_SIZE: Final = 32
 
 
@@ -48,7 +47,7 @@ class TargetTopic:
     """Whether the Read permission is known to be missing."""
     is_unwritable: bool = False
     """Whether the Write permission is known to be missing."""
-    guess: str | None = _DEFAULT_PARTITIONER
+    guess: str | None = DEFAULT_PARTITIONER
     """The likeliest partitioner where none is established; None if the samples contradict all of them."""
     samples: Mapping[bytes, int] = field(default_factory=dict)
     """The partition of the newest record of each sampled key."""

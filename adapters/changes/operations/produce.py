@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterable, Mapping
+from collections.abc import AsyncIterable, Callable, Mapping
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient, TopicWriter
@@ -16,12 +17,15 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
+from ktui.adapters.changes.key_placement import AUTO, KeyPlacement, sample_key_placement
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import best_effort
+from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
 from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -39,7 +43,9 @@ from ktui.adapters.parsing.fields import (
     split_lines,
 )
 from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, PARTITIONERS
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult, line_prefix
+from ktui.adapters.records.writing.preparation import RecordPreparer
 from ktui.adapters.records.writing.record_sizes import (
     JAVA_LIMIT,
     RecordTooLargeError,
@@ -62,16 +68,28 @@ def _parse_size(text: str, now: FieldTimeContext) -> int:
     return parse_positive_number(str(parse_size_bytes(text)) if any(map(str.isalpha, text)) else text, now)
 
 
+def _parse_partitioner(text: str, now: FieldTimeContext) -> str:
+    """Parse the name of a partitioner or `auto`, in any letter case."""
+    del now
+    if text.lower() not in (AUTO, *PARTITIONERS):
+        raise ValueError(f"must be one of {AUTO}, {', '.join(PARTITIONERS)}")
+    return text.lower()
+
+
 KEY: Final = Field("key", "Key", "Use this key for every record.", option="--key", metavar="KEY", may_be_blank=True,
                    hint="empty: none")  # fmt: skip
 HEADERS: Final = Field("headers", "Headers", "Add this header to every record (repeatable).", option="--header",
                        metavar="NAME=VALUE", is_many=True, split=split_lines,
                        hint="NAME=VALUE, one per line")  # fmt: skip
 PARTITION: Final = Field("partition", "Partition",
-      "Produce to this partition.  [default: chosen by key, like the Java producer]",
+      "Produce to this partition.  [default: chosen by key]",
                          option="--partition", metavar="P", read=parse_whole_number,
                          hint="empty: chosen by key")  # fmt: skip
 _INPUT_FIELDS: Final = (
+    Field("partitioner", "Partitioner",
+          "Map keys to partitions with this partitioner, such as murmur2 (Java), crc32 (librdkafka) or fnv1a "
+          f"(Sarama). Use {AUTO} to infer it from the topic's newest records.  [default: {DEFAULT_PARTITIONER}]",
+          option="--partitioner", metavar="NAME", read=_parse_partitioner),
     Field("key_separator", "Separator",
           "Split each line into key and value at the first SEP (\\t for a tab). Blank lines are skipped.",
           option="--key-separator", metavar="SEP", may_be_blank=True),
@@ -141,6 +159,16 @@ class Produce(Change):
     """The topic's metadata when the plan was made."""
     largest_record: int | None = None
     """The value of --max-record-size, used if the topic's own limit cannot be read. None in the console."""
+    partitioner: str | None = None
+    """The value of --partitioner. Planning resolves `auto`."""
+    partitions_by_key: bool = True
+    """False if no record is partitioned by its key, so that the topic's keys need not be sampled."""
+    warn: Callable[[int, str], None] = field(compare=False, default=lambda number, warning: None)
+    """Receives a line number and a warning, before that record is written."""
+    configs: Mapping[str, str] = field(compare=False, default_factory=dict)
+    """The topic's configs when the plan was made. Empty if they could not be read."""
+    placement: KeyPlacement | None = field(compare=False, default=None)
+    """The partitions of the topic's keys, if planning sampled them."""
 
 
 class ProduceOperation(Operation[Produce]):
@@ -166,24 +194,33 @@ class ProduceOperation(Operation[Produce]):
         return ChangeSubject.topics(change.topic)
 
     def command_args(self, change: Produce) -> tuple[str, ...]:
-        return ("produce", Positional(change.topic))
+        option = () if change.partitioner is None else ("--partitioner", change.partitioner)
+        return ("produce", Positional(change.topic), *option)
 
     def kafka_command_args(self, change: Produce) -> tuple[str, ...]:
         return ("kafka-console-producer.sh", "--topic", change.topic)
 
     async def plan(self, context: PlanContext, change: Produce) -> PlanDraft:
-        topic = await _require_topic(context.admin, change)
+        topic, configs = await asyncio.gather(
+            _require_topic(context.admin, change), _read_configs(context.admin, change.topic)
+        )
+        placement = await _sample_keys(context, change, topic, configs)
+        partitioner = change.partitioner
+        if partitioner == AUTO:
+            partitioner = None if placement is None else placement.resolve(AUTO)
+        key_warnings = () if placement is None else tuple(placement.warnings(change.partitioner))
         leaderless = len(topic.leaderless)
         warning = (
             f"{leaderless} of {format_count(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "
             "offline (no leader)."
         )
         return PlanDraft(
-            replace(change, seen=topic),
+            replace(change, seen=topic, configs=configs, placement=placement, partitioner=partitioner),
             request=f"Produce to {topic.name}, acknowledged by all in-sync replicas",
             undo="not possible. Produced records cannot be withdrawn.",
             receiver="the partition leaders",
-            warnings=(warning,) if leaderless else (),
+            facts=() if partitioner is None else (f"partitioner   {partitioner}",),
+            warnings=(warning, *key_warnings) if leaderless else key_warnings,
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
         )
 
@@ -234,6 +271,25 @@ class ProduceOperation(Operation[Produce]):
         return acknowledged_evidence(f"{_written_count_text(change.tally)} to {change.topic}.")
 
 
+async def _read_configs(admin: AdminClient, topic: str) -> dict[str, str]:
+    """Return the topic's effective configs, or none if they cannot be read."""
+    describe = partial(describe_topic_configs_all, name=topic)
+    configs = await best_effort(admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe))
+    return {} if configs is UNKNOWN else {name: config.value or "" for name, config in configs.items()}
+
+
+async def _sample_keys(
+    context: PlanContext, change: Produce, topic: TopicDescription, configs: Mapping[str, str]
+) -> KeyPlacement | None:
+    """Sample the topic's keys if the partitioner must be inferred, or if the topic may be compacted."""
+    policy, is_auto = configs.get("cleanup.policy"), change.partitioner == AUTO
+    is_compacted = None if policy is None else "compact" in policy
+    if not change.partitions_by_key or len(topic.partitions) == 1 or (is_compacted is False and not is_auto):
+        return None
+    within_s = context.target.timeout_s if is_auto else BEST_EFFORT_TIMEOUT_S
+    return await sample_key_placement(context.admin, topic, is_compacted=is_compacted, within_s=within_s)
+
+
 async def _write_records(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:
     """Write all the records and flush the writer.
 
@@ -241,6 +297,9 @@ async def _write_records(change: Produce, writer: TopicWriter, limit: SizeLimit)
     """
     assert change.seen is not None
     count = len(change.seen.partitions)
+    preparer = RecordPreparer(
+        change.seen, change.configs, change.partitioner or DEFAULT_PARTITIONER, change.warn
+    )
     try:
         async for record in change.records:
             if record is None:
@@ -249,7 +308,7 @@ async def _write_records(change: Produce, writer: TopicWriter, limit: SizeLimit)
             _check_partition(change.topic, record, count)
             if limit.needs_compression(record):
                 await asyncio.to_thread(limit.check, record)
-            await writer.put(record)
+            await writer.put(preparer.prepare(record))
     except (ConfigError, RecordTooLargeError):
         await writer.flush()
         raise

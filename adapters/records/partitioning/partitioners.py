@@ -16,6 +16,7 @@ Hash = Callable[[bytes], int]
 HashToPartition = Callable[[int, int], int]
 """A function that maps an unsigned 32-bit hash and a partition count to a partition."""
 
+DEFAULT_PARTITIONER: Final = "murmur2"
 _MASK: Final = 0xFFFFFFFF
 _SEED: Final = 0x9747B28C
 _MULTIPLIER: Final = 0x5BD1E995

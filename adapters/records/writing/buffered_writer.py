@@ -11,7 +11,7 @@ from ktui.adapters.client.batches.builder import BatchBuilder
 from ktui.adapters.client.producer import Producer, ProducerBatch
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
-from ktui.adapters.records.partitioning.partitioners import partition_for_key
+from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
 from ktui.adapters.records.writing.new_records import EMPTY_PRODUCE_RESULT, NewRecord, ProduceResult
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
@@ -119,7 +119,7 @@ class BufferedWriter:
         if record.partition is not None:
             return record.partition
         if record.key is not None:
-            return partition_for_key("murmur2", record.key, self._count)
+            return partition_for_key(DEFAULT_PARTITIONER, record.key, self._count)
         return self._keyless[self._turn % len(self._keyless)]
 
     def _append(self, partition: int, record: NewRecord) -> bool:

@@ -35,6 +35,7 @@ _FIELDS: Final = frozenset(
         "size",
         "decoded",
         "masked",
+        "truncated",
     )
 )
 """The fields that `ktui tail --json` writes."""
@@ -42,6 +43,8 @@ _KCAT_FIELDS: Final = {"payload", "tstype"}
 _MAX_PARTITION: Final = 2**31 - 1
 _MAX_TIMESTAMP: Final = 2**63 - 1
 _BASE64: Final = "base64"
+_CONSOLE_VALUE_BYTES: Final = 64 << 10
+"""The length at which older versions truncated exported values without marking them."""
 _TEN_DIGITS: Final = range(10**9, 10**10)
 _ARRAY_HINT: Final = "this is an array. Put each record on its own line, for example with `jq -c '.[]'`"
 _MULTI_LINE_HINTS: Final = {
@@ -159,6 +162,12 @@ class JsonLineParser:
             raise ConfigError(f"line {number}: {error}") from None
         for warning in self._warnings(record):
             self.warn(number, warning)
+        if _looks_truncated(record, document):
+            self.warn(
+                number,
+                'the value is exactly 64 KiB but "size" is larger, so a console export probably truncated it. '
+                "Export the record again with `ktui tail --json`",
+            )
         return record
 
     def _warnings(self, record: NewRecord) -> Iterator[str]:
@@ -188,6 +197,7 @@ class JsonLineParser:
         headers = (*line_headers, *self.headers)
         if encoders is not None:
             headers = encoders.with_schema_headers(headers, key, value)
+        source = document.get("partition")
         return NewRecord(
             value,
             key,
@@ -195,10 +205,11 @@ class JsonLineParser:
             partition,
             _integer_field(document, "timestamp", _MAX_TIMESTAMP) if self.keeps_timestamp else None,
             number,
+            source if self.key is None and isinstance(source, int) and source >= 0 else None,
         )
 
     def _check_fields(self, document: Mapping[str, Any]) -> None:
-        """Raise ValueError if the JSON object is not a record, or has unknown fields or masked data."""
+        """Raise ValueError if the JSON object is not a record, or has unknown fields or incomplete data."""
         if document.keys() >= _KCAT_FIELDS:
             raise ValueError(
                 "this is `kcat -J` output. Convert it with `jq -c '{key, value: .payload}'`, which drops the headers"
@@ -211,6 +222,11 @@ class JsonLineParser:
             )
         if "value" not in document:
             raise ValueError('"value" is missing. Use null for a tombstone')
+        if document.get("truncated"):
+            raise ValueError(
+                "the value was truncated when the console exported it. Export the record again with "
+                '`ktui tail --json`, or remove the "truncated" field to write the partial value'
+            )
         masked = str(document.get("masked") or "")
         for part in RecordPart:
             if part in masked and (part is RecordPart.VALUE or self.key is None):
@@ -226,6 +242,15 @@ class JsonLineParser:
         if self.key is None:
             return _encode_part(document, RecordPart.KEY, encoders, headers)
         return self.key if encoders is None else encoders.encode_key(self.key)
+
+
+def _looks_truncated(record: NewRecord, document: Mapping[str, Any]) -> bool:
+    """Return whether the value has the console's maximum length, although the original record was larger."""
+    if len(record.value or b"") != _CONSOLE_VALUE_BYTES or not isinstance(size := document.get("size"), int):
+        return False
+    headers = _parse_headers(document.get("headers") or ())
+    header_bytes = sum(len(name.encode()) + len(value or b"") for name, value in headers)
+    return size > _CONSOLE_VALUE_BYTES + len(record.key or b"") + header_bytes
 
 
 def _encode_part(

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import field
+
 from ktui.frozen import frozen
 
 Header = tuple[str, bytes | None]
@@ -22,6 +24,8 @@ class NewRecord:
     """The record's timestamp, or None for the current time."""
     number: int = 1
     """The input line number, starting at 1, or 0 if the record did not come from a line."""
+    source_partition: int | None = field(default=None, compare=False)
+    """The partition in which a copied record had this key, if known."""
 
 
 def line_prefix(number: int) -> str:

@@ -38,6 +38,9 @@ def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
         values.pop, ("topic", "largest_record", "schema_registry", "message", "names_in_headers")
     )
     subjects = values.pop("key_subject"), values.pop("value_subject")
+    partitioner = values.pop("partitioner")
+    if partitioner is not None and (values["partition"] is not None or values["keep_partition"]):
+        raise ConfigError("--partitioner cannot be used with --partition or --keep-partition")
     lines = build_line_parser(**values)
     if url is None and (message is not None or in_headers):
         raise ConfigError("--message and --schema-in-headers require --schema-registry")
@@ -46,7 +49,13 @@ def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
     registry = None if url is None else RegistryOptions(url, message, in_headers, *subjects)
     run_command(
         lambda: produce_lines(
-            target, topic, lines, largest_record=largest, as_json=values["as_json"], by=registry
+            target,
+            topic,
+            lines,
+            largest_record=largest,
+            as_json=values["as_json"],
+            by=registry,
+            partitioner=partitioner,
         )
     )
 

@@ -27,7 +27,7 @@ from ktui.adapters.records.encoding.topic_encoders import (
     fetch_latest_encoders,
     load_file_encoders,
 )
-from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, LineParser
+from ktui.adapters.records.writing.lines import MAX_LINE_BYTES, JsonLineParser, LineParser
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.schemas.subjects import call_registry
 from ktui.frozen import frozen
@@ -125,6 +125,7 @@ async def produce_lines(
     largest_record: int,
     as_json: bool,
     by: RegistryOptions | None = None,
+    partitioner: str | None = None,
 ) -> int:
     """Produce the lines from standard input, print where they were written and return the exit code.
 
@@ -136,7 +137,16 @@ async def produce_lines(
         await cluster.wait_until_reachable()
         tally = ProduceProgress()
         records = InputRecords(lines, tally=tally)
-        change = Produce(topic, records, tally, largest_record=largest_record)
+        change = Produce(
+            topic,
+            records,
+            tally,
+            largest_record=largest_record,
+            partitioner=partitioner,
+            partitions_by_key=_partitions_by_key(lines),
+        )
+        if isinstance(lines, JsonLineParser):
+            change = replace(change, warn=lines.warn)
         plan = await cluster.operator.plan(change)
         if target.is_dry_run:
             return report_dry_run([plan], print_error if as_json else print_change_result)
@@ -150,6 +160,15 @@ async def produce_lines(
                 _print_json_summary(topic, tally)
             raise
     return _report_result(topic, outcome, tally, as_json=as_json)
+
+
+def _partitions_by_key(lines: LineParser) -> bool:
+    """Return whether the input can have keys, and no option chooses their partition."""
+    if lines.partition is not None:
+        return False
+    if isinstance(lines, JsonLineParser):
+        return not lines.keeps_partition
+    return lines.key is not None or lines.separator is not None
 
 
 @contextmanager

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.operations.produce import HEADERS, KEY, PARTITION, Produce
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.schema_file import SchemaFile, find_schema_file
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.frozen import frozen
@@ -92,8 +93,19 @@ class ProduceForm(FormScreen):
 
 
 async def write(cluster: LiveCluster, change: Produce) -> None:
-    """Plan a produce change and apply it immediately."""
-    await cluster.operator.apply(await cluster.operator.plan(change))
+    """Plan a produce change and apply it immediately.
+
+    Raises ConfigError, which asks for a partition, if a single record may miss its key in a compacted topic.
+    """
+    record = change.records.record if isinstance(change.records, SingleRecord) else None
+    if record is not None:
+        change = replace(change, partitions_by_key=record.key is not None and record.partition is None)
+    plan = await cluster.operator.plan(change)
+    assert isinstance(plan.change, Produce)
+    placement = None if plan.refusals else plan.change.placement
+    if record is not None and placement is not None and (conflict := placement.conflict(record)):
+        raise ConfigError(f"Enter a partition and send again. {conflict}")
+    await cluster.operator.apply(plan)
 
 
 def _input_specs(

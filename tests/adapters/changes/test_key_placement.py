@@ -1,0 +1,96 @@
+"""How `produce` chooses a partitioner, and when it warns that keys will be missed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from zlib import crc32
+
+import pytest
+from aiokafka.partitioner import murmur2
+
+from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.writing.new_records import NewRecord
+from tests.adapters.changes.audit_lines import Make
+from tests.adapters.changes.examples import Given
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_letters import LittleLetters
+
+KEYS = [b"k%d" % number for number in range(30)]
+
+
+def java(key: bytes) -> int:
+    return int(murmur2(key)) & 0x7FFFFFFF
+
+
+def fill(admin: FakeAdmin, place: Callable[[bytes], int], policy: str = "compact", keys: int = 30) -> None:
+    logs = LittleLetters(admin)
+    logs.make("users", 6)
+    for key in KEYS[:keys]:
+        logs.put(("users", place(key) % 6), key, b"v")
+    configs = [{"name": "cleanup.policy", "value": policy}]
+    result = {"resource_type": 2, "resource_name": "users", "configs": configs}
+    admin.link.answer(ApiKey.DESCRIBE_CONFIGS, lambda _: {"results": [result]})
+
+
+def tombstones(partitioner: str | None = None) -> Produce:
+    return Produce("users", Given(*(NewRecord(None, key) for key in KEYS)), partitioner=partitioner)
+
+
+@pytest.mark.parametrize(
+    ("place", "advice"),
+    [
+        (crc32, "--partitioner crc32"),
+        (lambda key: java(key) % 4, "have been added"),
+        (len, "No known partitioner"),
+    ],
+)
+async def test_missed_keys_get_a_warning(
+    admin: FakeAdmin, operator_of: Make, place: Callable[[bytes], int], advice: str
+) -> None:
+    fill(admin, place)
+    (warning,) = (await operator_of().plan(tombstones())).warnings
+    assert f"{sum(place(key) % 6 != java(key) % 6 for key in KEYS)} of 30" in warning
+    assert advice in warning
+
+
+@pytest.mark.parametrize("partitioner", ["auto", "crc32"])
+async def test_the_right_partitioner_reaches_every_key(
+    admin: FakeAdmin, operator_of: Make, partitioner: str
+) -> None:
+    fill(admin, crc32)
+    executor = operator_of()
+    plan = await executor.plan(tombstones(partitioner))
+    await executor.apply(plan)
+    assert plan.warnings == ()
+    assert [record.partition for record in admin.writer_made.stored] == [crc32(key) % 6 for key in KEYS]
+
+
+async def test_a_topic_without_compaction_is_not_read(admin: FakeAdmin, operator_of: Make) -> None:
+    fill(admin, crc32, "delete")
+    assert (await operator_of().plan(tombstones())).warnings == ()
+    assert [api for api, _ in admin.link.sent] == [ApiKey.DESCRIBE_CONFIGS]
+
+
+async def test_auto_says_when_it_has_to_guess(admin: FakeAdmin, operator_of: Make) -> None:
+    fill(admin, crc32, keys=0)
+    assert "Assuming murmur2" in (await operator_of().plan(tombstones("auto"))).warnings[0]
+
+
+async def test_an_offline_partition_does_not_hide_the_other_keys(admin: FakeAdmin, operator_of: Make) -> None:
+    fill(admin, crc32)
+    admin.put("users", ((1,),) * 6, topic_id=admin.topics["users"].id, leaderless=(2,))
+    assert "--partitioner crc32" in (await operator_of().plan(tombstones())).warnings[-1]
+
+
+async def test_only_auto_needs_the_read_permission(admin: FakeAdmin, operator_of: Make) -> None:
+    fill(admin, crc32)
+    admin.link.answer(ApiKey.FETCH, lambda _: {"error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED})
+    executor = operator_of()
+    plan = await executor.plan(tombstones())
+    assert "could not be read" in plan.warnings[0]
+    assert (await executor.apply(plan)).is_done
+    with pytest.raises(ConfigError, match="requires Read"):
+        await executor.plan(tombstones("auto"))
