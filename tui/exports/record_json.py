@@ -35,7 +35,8 @@ def record_document(record: Record, decoder: Decoder | None = None) -> Json:
     """Convert a record to a JSON object without loss, using `{"base64": …}` for bytes that are not UTF-8.
 
     Masked parts are text and are listed in `masked`. If a schema applies, `decoded` holds the decoded JSON and
-    type name, or the reason that decoding failed. A missing timestamp is null.
+    type name, or the reason that decoding failed. A missing timestamp is null. A value that the console holds
+    only in part is listed in `truncated`.
     """
     document, decoded = _build_document(record, decoder)
     if decoded:
@@ -63,6 +64,8 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
         ],
         "size": record.size,
     }
+    if record.cut:
+        document["truncated"] = ["value"]
     decoded: dict[str, str] = {}
     if decoder is None:
         return document, decoded

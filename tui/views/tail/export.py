@@ -9,6 +9,7 @@ from typing import Final
 
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record
+from ktui.tui.exports.new_files import open_private
 from ktui.tui.exports.record_json import record_line
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted
@@ -27,20 +28,21 @@ async def export_records(records: Iterable[Record], topic: str, decoder: Decoder
     if terminal.is_served():
         return "Export is not available in the web view."
     path = Path(f"{file_stem(topic, now)}.jsonl")
-    count = 0
+    count = truncated = 0
     try:
-        with await asyncio.to_thread(path.open, "x", encoding="utf-8") as file:
+        with await asyncio.to_thread(open, path, "x", encoding="utf-8", opener=open_private) as file:
             for record in records:
                 await decoder.prepare([record])
                 file.write(record_line(record, decoder))
                 count += 1
+                truncated += bool(record.cut)
                 if count % _BATCH_SIZE == 0:
                     await asyncio.sleep(0)
     except OSError as error:
         return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."
     truncation_note = (
-        ""
-        if not any(record.cut for record in records)
-        else " Long values are truncated. Open a record to export it in full."
+        f" {counted(truncated, 'long value')} truncated. Open a record to export it in full, or use ktui tail --json."
+        if truncated
+        else ""
     )
     return f"Written to {safe(str(Path.cwd()))}: {counted(count, 'record')} in {path.name}.{truncation_note}"

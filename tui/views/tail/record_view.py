@@ -225,7 +225,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
     def action_copy(self) -> None:
         """Copy the value to the clipboard, unless it is too large."""
         text = value_to_copy(self.record, self._display_options)
-        if len(text) > MAX_COPY_LENGTH:
+        if self.record.cut or len(text) > MAX_COPY_LENGTH:
             self._remark = "Too large to copy. Press ctrl+e to export it."
         else:
             self.app.copy_to_clipboard(sanitise_for_clipboard(text))

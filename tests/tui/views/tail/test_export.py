@@ -1,0 +1,46 @@
+"""Exports of the record list, and what `ktui produce --json` makes of them."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.writing.lines import JsonLineParser
+from ktui.tui.views.tail.export import export_records
+from tests.tui.scripted_tail import record
+
+WHOLE = record(1, value=b"x" * 65_536, headers=(("source", b"shop"),))
+
+
+@pytest.fixture
+def exported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
+    monkeypatch.chdir(tmp_path)
+    umask = os.umask(0o022)
+    asyncio.run(export_records([WHOLE, WHOLE._replace(cut=1)], "orders", Decoder(), 0))
+    yield next(tmp_path.glob("*.jsonl"))
+    os.umask(umask)
+
+
+def test_only_the_owner_can_read_an_export(exported: Path) -> None:
+    assert exported.stat().st_mode & 0o777 == 0o600
+
+
+def test_a_truncated_value_is_not_imported(exported: Path) -> None:
+    with pytest.raises(ConfigError, match="line 2: the value was truncated"):
+        JsonLineParser().parse_line(exported.read_bytes().splitlines()[1], 2)
+
+
+def test_an_export_without_the_mark_is_imported_with_a_warning(exported: Path) -> None:
+    warned: list[int] = []
+    parser = JsonLineParser(warn=lambda number, _: warned.append(number))
+    for number, document in enumerate(map(json.loads, exported.read_text().splitlines()), 1):
+        document.pop("truncated", None)
+        assert parser.parse_line(json.dumps(document).encode(), number) is not None
+    assert warned == [2]
