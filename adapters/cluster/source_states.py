@@ -54,9 +54,9 @@ class SourceStateStore:
 
     @property
     def is_unanswered(self) -> bool:
-        """Return whether no broker is responding, in which case their last reports may be out of date."""
+        """Return whether no broker is responding, as opposed to rejecting ktui's credentials."""
         failure = self.faults.get((SourceName.POLL, *NO_BROKER))
-        return failure is not None and failure.blocks
+        return failure is not None and failure.blocks and not failure.is_authentication
 
     @property
     def loaded(self) -> list[SourceName]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.common.address_advice import advertised_address_advice
@@ -11,6 +11,7 @@ from ktui.adapters.common.errors import (
     AdvertisedAddressError,
     ConnectError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     RequestError,
     WrongClusterError,
@@ -25,6 +26,21 @@ _ADVICE_BY_STEP: Final = {
     ConnectStep.PROTOCOL: "check security.protocol, and that this port is a Kafka listener",
     ConnectStep.SASL: "check sasl.mechanism, the username and the password",
     ConnectStep.PERMISSION: "ask an administrator for this permission",
+}
+_ADVICE_BY_KIND: Final[Mapping[FailureKind | None, str]] = {
+    FailureKind.TICKET: "run kinit",
+    FailureKind.KEYTAB: (
+        "replace the keytab with one that has the principal's current key, and check that the account is not locked"
+    ),
+    FailureKind.SERVICE_PRINCIPAL: (
+        "connect with the host name in the broker's principal, not an IP address or alias, and check "
+        "sasl.kerberos.service.name"
+    ),
+    FailureKind.KERBEROS: "check krb5.conf, the connection to the KDC and this machine's clock",
+    FailureKind.TOKEN: "check that the token comes from an issuer that the brokers trust",
+    FailureKind.TOKEN_FILE: "write a valid token to this file",
+    FailureKind.TOKEN_ENDPOINT: "check the token endpoint, the client ID and the client secret",
+    FailureKind.TOKEN_SCOPE: "check sasl.oauthbearer.scope, or the scope option in sasl.jaas.config",
 }
 _TUNNEL_ADVICE: Final = (
     (
@@ -76,8 +92,8 @@ _ADVICE_BY_TEXT: Final = (
         "may require authentication",
         "set security.protocol to SASL_SSL or SASL_PLAINTEXT, with sasl.mechanism and credentials",
     ),
-    ("cannot get a token", "check the token endpoint, the client ID and the client secret"),
-    ("token", "check that the token comes from an issuer that the brokers trust"),
+    ("cannot get a token", _ADVICE_BY_KIND[FailureKind.TOKEN_ENDPOINT]),
+    ("token", _ADVICE_BY_KIND[FailureKind.TOKEN]),
 )
 """Pairs of an error text fragment and the suggested fix. The first match wins."""
 
@@ -120,6 +136,7 @@ def connection_advice(
     is_advertised: bool = False,
     address: str = "HOST:PORT",
     also_at: str | None = None,
+    kind: FailureKind | None = None,
 ) -> str:
     """Return a suggested fix for a failed broker connection, as a clause that follows the error.
 
@@ -128,14 +145,14 @@ def connection_advice(
     """
     if is_advertised and step in (ConnectStep.NAME, ConnectStep.CONNECT):
         return _match_advice(reason) or advertised_address_advice(address, also_at)
-    return _match_advice(reason) or _ADVICE_BY_STEP[step]
+    return _ADVICE_BY_KIND.get(kind) or _match_advice(reason) or _ADVICE_BY_STEP[step]
 
 
-def controller_advice(step: ConnectStep, reason: str) -> str:
+def controller_advice(step: ConnectStep, reason: str, kind: FailureKind | None = None) -> str:
     """Return a suggested fix for a failed connection to a KRaft controller."""
     if step is ConnectStep.CONNECT:
         return _match_advice(reason) or "check the port and the firewall, and that the controller is running"
-    advice = connection_advice(step, reason)
+    advice = connection_advice(step, reason, kind=kind)
     if step is ConnectStep.NAME:
         return advice
     return f"{advice}. If the controllers need their own settings, use --controller-command-config"
@@ -156,7 +173,7 @@ def with_advice(error: AdapterError) -> str:
         )
         return f"{error}; {advice}"
     if isinstance(error, ConnectError):
-        return f"{error}; {connection_advice(error.step, error.reason)}"
+        return f"{error}; {connection_advice(error.step, error.reason, kind=error.kind)}"
     if isinstance(error, RequestError) and error.name == "MISMATCHED_ENDPOINT_TYPE":
         return f"{error}; use -b for a broker's address and --bootstrap-controller for a controller's"
     suggestion = _match_advice(str(error)) if isinstance(error, NoResponseError | WrongClusterError) else None

@@ -32,6 +32,7 @@ from ktui.adapters.common.errors import (
     ClusterMismatchError,
     ConnectError,
     ConnectStep,
+    FailureKind,
 )
 from ktui.adapters.polling.releases import infer_release
 from ktui.aliases import method_aliases
@@ -72,6 +73,7 @@ class ConnectionCheck:
     """Set if all steps succeeded, but the address leads to another cluster."""
     also_at: Address | None = None
     """A working bootstrap address, if the cluster has only this broker and the address must therefore lead to it."""
+    kind: FailureKind | None = None
 
     @property
     def is_ok(self) -> bool:
@@ -211,7 +213,9 @@ async def check_connection(
         reason = failure.reason
         if isinstance(failure, AuthenticationBackoffError) and failure.address != str(address):
             reason += f" (reported by {failure.address}; not retried here, to avoid locking the account)"
-        return ConnectionCheck(what, address, completed, failure.step, reason, perf_counter() - started_at)
+        return ConnectionCheck(
+            what, address, completed, failure.step, reason, perf_counter() - started_at, kind=failure.kind
+        )
     finally:
         await pool.close()
     steps = tuple(step for step in _STEP_ORDER if _is_step_applicable(step, security))

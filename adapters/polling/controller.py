@@ -55,6 +55,7 @@ _PERMANENT_ERRORS: Final = (AuthorizationError, NotSupportedError)
 _ADDRESS_FAULT: Final = "controller address"
 NO_LEADER: Final = "no quorum leader"
 NO_NODE_RESPONDING: Final = "no broker or controller is responding"
+_CANNOT_AUTHENTICATE: Final = "ktui cannot authenticate"
 QuorumTarget = int | Address
 """A node to send DescribeQuorum to: a broker ID or a controller's address."""
 
@@ -379,6 +380,9 @@ class ControllerPoller(Poller):
         if denied is not None:
             return "needs Describe on Cluster" if isinstance(denied, AuthorizationError) else str(denied)
         reached = [error for error in errors if not isinstance(error, ConnectError)]
+        from_brokers = (error for node, error in self._errors.items() if isinstance(node, int))
+        if not reached and any(error.kind.is_authentication for error in from_brokers):
+            return _CANNOT_AUTHENTICATE
         if reached or self._pending:
             return NO_LEADER
         return NO_NODE_RESPONDING

@@ -6,6 +6,7 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Final
 
+from ktui.adapters.common.errors import FailureKind
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -174,6 +175,8 @@ class SuggestedAction(StrEnum):
     """Fix `advertised.listeners`, or the route to those addresses."""
     ADD_BROKERS = "add-brokers"
     """Add brokers, or lower the replication factor of the internal topic."""
+    AUTHENTICATE = "authenticate"
+    """Renew ktui's own credentials. The cluster may be healthy."""
 
 
 @method_aliases(colours="affects_health")
@@ -202,6 +205,8 @@ class Problem:
     """The brokers to start before a missing broker that may hold stale replicas. It is empty if they are unknown."""
     replication_factor: int = 2
     """The replication factor that `SuggestedAction.REASSIGN` suggests."""
+    failure: FailureKind | None = None
+    """The kind of credentials that `SuggestedAction.AUTHENTICATE` refers to."""
     key: str = field(init=False)
     """The problem's stable identifier, which stays the same if the problem resolves and recurs."""
 

@@ -8,7 +8,7 @@ from functools import cached_property
 from math import inf
 from typing import Final
 
-from ktui.adapters.problems.model import Problem, ProblemKind, Severity
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -132,7 +132,9 @@ def link_causes(problems: Sequence[Problem]) -> list[Problem]:
     causes: dict[str, str] = {}
     for problem in problems:
         for key in problem.may_follow_from:
-            if key in by_key and _root_cause(key, causes) != problem.key:
+            # ktui's own credentials cause nothing in the cluster.
+            is_cause = key in by_key and by_key[key].next is not SuggestedAction.AUTHENTICATE
+            if is_cause and _root_cause(key, causes) != problem.key:
                 causes[problem.key] = key
                 break
     worst = {key: problem.severity for key, problem in by_key.items()}
@@ -172,6 +174,7 @@ def _sort_key(problem: Problem) -> tuple[float, ...]:
     """Return a key that sorts by severity, then by the number of unavailable partitions, kind, effect and age."""
     effect = problem.effect
     return (
+        problem.next is not SuggestedAction.AUTHENTICATE,  # The other problems may be out of date.
         _SEVERITY_RANK[problem.severity],
         -(effect.offline + effect.refuse_writes),
         _KIND_RANK[problem.kind],

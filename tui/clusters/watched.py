@@ -365,8 +365,8 @@ def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:
         return _mark_open_failed(summary, PromptRequiredError(str(error)))
     if error is not None:
         trouble = NOT_RESPONDING
-        if isinstance(error, AuthenticationError | WrongClusterError):
-            trouble = AUTHENTICATION_FAILED if isinstance(error, AuthenticationError) else "wrong cluster"
+        if error.kind.is_authentication or isinstance(error, WrongClusterError):
+            trouble = AUTHENTICATION_FAILED if error.kind.is_authentication else "wrong cluster"
         return _mark_unresponsive(summary, feed.last_error() or str(error), trouble)
     if snapshot.is_unanswered:  # The cluster responds again, but its new state is not ready yet.
         return replace(summary, is_answering=False)

@@ -19,6 +19,8 @@ def no_problems_message(
     """
     if not snapshot.is_loaded:
         return "Topics have not been loaded yet."
+    if snapshot.authentication_fault is not None:
+        return "ktui cannot authenticate. The data shown may be out of date."
     if snapshot.is_unanswered:
         return NO_BROKER_RESPONDS
     if snapshot.sees_no_topic:

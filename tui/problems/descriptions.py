@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.problems.model import (
     TRANSACTION_KINDS,
@@ -128,12 +129,27 @@ def _broker_title(text: str) -> Callable[[Problem], str]:
     return lambda problem: f"broker {problem.about.broker} {text}"
 
 
+def _unreachable_title(problem: Problem) -> str:
+    if problem.next is SuggestedAction.AUTHENTICATE:
+        return "ktui cannot authenticate"
+    advertised = problem.about.advertised
+    return "no broker is responding" if advertised is None else f"cannot reach advertised {safe(advertised)}"
+
+
+_AUTHENTICATION_STEPS: Final[Mapping[FailureKind | None, str]] = {
+    FailureKind.TICKET: "run kinit",
+    FailureKind.KEYTAB: "replace the keytab",
+    FailureKind.SERVICE_PRINCIPAL: "check the host name",
+    FailureKind.KERBEROS: "check the KDC",
+    FailureKind.TOKEN: "check the token issuer",
+    FailureKind.TOKEN_FILE: "renew the token file",
+    FailureKind.TOKEN_ENDPOINT: "check the token issuer",
+    FailureKind.TOKEN_SCOPE: "check the OAuth scope",
+    FailureKind.CLIENT_CERTIFICATE: "renew the client certificate",
+    FailureKind.SERVER_CERTIFICATE: "check the broker's certificate and CA",
+}
 _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
-    ProblemKind.CLUSTER_UNREACHABLE: lambda problem: (
-        "no broker is responding"
-        if problem.about.advertised is None
-        else f"cannot reach advertised {safe(problem.about.advertised)}"
-    ),
+    ProblemKind.CLUSTER_UNREACHABLE: _unreachable_title,
     ProblemKind.CLUSTER_MISMATCH: lambda problem: (
         f"wrong cluster at {safe(problem.about.place or 'an address')}"
     ),
@@ -285,6 +301,8 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep("check upgrade", "open")
         case SuggestedAction.ADD_BROKERS:
             return NextStep("add brokers or lower the RF")
+        case SuggestedAction.AUTHENTICATE:
+            return NextStep(_AUTHENTICATION_STEPS.get(problem.failure, "check the credentials"))
         case SuggestedAction.CHECK_LISTENERS:
             return NextStep("check advertised.listeners")
         case _:

@@ -155,6 +155,13 @@ def _controller_with_newest_log(unresponsive: list[ControllerProbe]) -> int | No
 
 def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary:
     """Build the summary for a cluster in which no broker is reachable."""
+    if problem.next is SuggestedAction.AUTHENTICATE:
+        return OutageSummary(
+            "ktui cannot authenticate, so the cluster's state is unknown.",
+            ("unknown: the cluster may be healthy",),
+            ("ktui's own requests, so the data shown may be out of date", "ktui's own requests"),
+            (next_step(problem).words,),
+        )
     if problem.next is SuggestedAction.CHECK_LISTENERS:
         check = next_step(problem).words
         return OutageSummary(

@@ -63,6 +63,9 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     if (fault := snapshot.listener_fault) is not None:
         yield _unreachable_listeners_problem(snapshot, fault)
         return
+    if (fault := snapshot.authentication_fault) is not None:
+        yield _authentication_problem(snapshot, fault)
+        return
     since, reason = None, "no broker is registered"
     if snapshot.is_unanswered:
         failure = next(fault for fault in snapshot.faults if (fault.what, fault.where) == NO_BROKER)
@@ -81,6 +84,19 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         effect,
         SuggestedAction.START,
         reason,
+    )
+
+
+def _authentication_problem(snapshot: ClusterSnapshot, fault: ReadFailure) -> Problem:
+    """Return the problem for expired or rejected credentials, which have no impact on the cluster."""
+    return Problem(
+        ProblemKind.CLUSTER_UNREACHABLE,
+        ProblemSubject(),
+        Severity.RED,
+        fault.since if SourceName.POLL in snapshot.sources else None,
+        next=SuggestedAction.AUTHENTICATE,
+        reason=fault.reason,
+        failure=fault.kind,
     )
 
 

@@ -16,6 +16,7 @@ from ktui.adapters.common.errors import (
     ClusterMismatchError,
     ConnectError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     RequestError,
 )
@@ -170,6 +171,7 @@ async def test_a_cluster_that_took_the_place_of_another_in_a_moment_is_believed(
         (NoResponseError("time is up"), "no quorum leader"),
         (AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"), "needs Describe on Cluster"),
         (ConnectError("h:1", ConnectStep.CONNECT, "refused"), "no broker or controller is responding"),
+        (ConnectError("h:1", ConnectStep.SASL, "expired", FailureKind.TICKET), "ktui cannot authenticate"),
     ],
 )
 async def test_without_a_leader_the_reason_is_told(voices: Voices, said: AdapterError, reason: str) -> None:

@@ -126,6 +126,8 @@ def health_exit_code(snapshot: ClusterSnapshot, wrong: ProblemsSnapshot | None =
         wrong = ProblemDetector().check(snapshot, now=snapshot.taken_at)
     if unreachable_listeners(wrong) is not None or wrong.of(ProblemKind.CLUSTER_MISMATCH):
         return ExitCode.NO_CONNECTION
+    if snapshot.authentication_fault is not None:
+        return ExitCode.NO_CONNECTION
     if any(map(_fails_health_check, wrong.problems)) or _is_controller_unreported(snapshot):
         return ExitCode.UNHEALTHY
     return ExitCode.NO_CONNECTION if snapshot.is_partial or snapshot.is_unanswered else ExitCode.DONE

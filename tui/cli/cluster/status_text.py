@@ -110,7 +110,9 @@ def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
         yield "Brokers     unknown"
         return
     up = sum(1 for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    if snapshot.is_unanswered and not snapshot.brokers:
+    if snapshot.authentication_fault is not None:
+        yield "Brokers     unknown, because ktui cannot authenticate"
+    elif snapshot.is_unanswered and not snapshot.brokers:
         yield "Brokers     none responding, and none registered"
     elif snapshot.is_unanswered:
         yield f"Brokers     0 of {len(snapshot.brokers)} responding; the details below may be out of date"
@@ -134,6 +136,8 @@ def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
 
 def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot) -> str:
     """Return the broker's state as text. A broker that is registered as up may be "unreachable" or "no response"."""
+    if snapshot.authentication_fault and broker.state is BrokerState.UP:
+        return "unknown"
     if snapshot.listener_fault and broker.state is BrokerState.UP:
         return "unreachable"
     return "no response" if snapshot.is_unanswered and broker.state is BrokerState.UP else str(broker.state)

@@ -194,7 +194,9 @@ def _broker_row(
         TextRun(str(broker.id)),
         TextRun(broker_address(broker)),
         TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
-        state_cell(broker, now, is_unanswered=snapshot.is_unanswered),
+        TextRun("unknown", Tone.WARN)
+        if snapshot.authentication_fault and broker.state is BrokerState.UP
+        else state_cell(broker, now, is_unanswered=snapshot.is_unanswered),
         _since_cell(broker, times, now),
         *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
         size_cell(_total_replica_bytes(snapshot, broker)),
@@ -328,7 +330,7 @@ def title(snapshot: ClusterSnapshot) -> Line:
         if count:
             parts.append(f"{count:,} {BROKER_STATE_LABELS[state]}")
     if snapshot.is_unanswered:
-        parts.append("none responding")
+        parts.append("state unknown" if snapshot.authentication_fault else "none responding")
     tone = Tone.MUTED if len(parts) == 1 else Tone.BAD
     return line(TextRun("Brokers", Tone.TITLE), TextRun(f"  {', '.join(parts)}", tone))
 
