@@ -10,7 +10,7 @@ from typing import TypeVar
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.retries import RetryPolicy
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.jobs import JobKind
@@ -57,11 +57,11 @@ class GroupLister:
         try:
             result = await request
         except AdapterError as error:
-            fault = ReadFailure(kind, f"broker {broker}", str(error), time.time())
+            fault = ReadFailure.from_error(kind, broker_location(broker), error, time.time())
             self._faults[fault.what, fault.where] = fault
             return None
         self._clear_fault(kind, broker)
         return result
 
     def _clear_fault(self, kind: JobKind, broker: int) -> None:
-        self._faults.pop((kind, f"broker {broker}"), None)
+        self._faults.pop((kind, broker_location(broker)), None)

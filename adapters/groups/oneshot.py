@@ -137,7 +137,7 @@ class GroupReader(GroupLister):
                 lambda link: fetch_topic_settings(link, sorted(names), TOPIC_NAMES),
             )
         except AdapterError as error:
-            fault = ReadFailure("retention", "topics", str(error), time.time())
+            fault = ReadFailure.from_error("retention", "topics", error, time.time())
             self._faults[fault.what, fault.where] = fault
             return {}
         return response.settings

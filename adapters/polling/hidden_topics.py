@@ -18,7 +18,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.missing import MissingNames, classify_missing_topics
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupportedError
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, FailureKind, NotSupportedError
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
 from ktui.aliases import method_aliases
 
@@ -194,12 +194,16 @@ class HiddenTopics:
         )
         self._state.clear_fault(*other_fault)
         if hidden:
-            self._state.set_fault(*fault, hidden_topics_message(hidden, is_any=has_visible))
+            self._state.set_fault(
+                *fault, hidden_topics_message(hidden, is_any=has_visible), kind=FailureKind.DENIED
+            )
         elif gap is not None:
             self._state.set_fault(*fault, gap)
         elif hidden is None:
             self._state.set_fault(
-                *fault, _CANNOT_CHECK if has_visible else f"{_NEEDS_DESCRIBE}, if the cluster has any topics"
+                *fault,
+                _CANNOT_CHECK if has_visible else f"{_NEEDS_DESCRIBE}, if the cluster has any topics",
+                kind=FailureKind.DENIED,
             )
         else:
             self._state.clear_fault(*fault)

@@ -9,7 +9,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
-from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot, broker_location
 from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
@@ -73,7 +73,8 @@ class InternalTopicsPoller(Poller):
         """Return why each missing internal topic cannot be created with `count` brokers, by topic name."""
         silent = self.state.fault_locations(VERSIONS)
         broker = min(
-            self.state.nearest_first(self.state.up), key=lambda broker_id: f"broker {broker_id}" in silent
+            self.state.nearest_first(self.state.up),
+            key=lambda broker_id: broker_location(broker_id) in silent,
         )
         link = self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S)
         return await uncreatable_topics(link, broker, count, missing)

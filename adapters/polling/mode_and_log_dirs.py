@@ -17,7 +17,7 @@ from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import list_reassignments
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
-from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode, broker_location
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectError, NoResponseError
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 from ktui.adapters.polling.releases import infer_release, metadata_version_text
@@ -133,11 +133,11 @@ class EachBrokerPoller(Poller):
         await asyncio.gather(*(self._poll_and_record(broker, semaphore) for broker in due))
         self._silent.intersection_update(up)
         self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else RETRY_INTERVAL_S
-        self.state.clear_faults_except(self.what, [f"broker {broker}" for broker in up])
+        self.state.clear_faults_except(self.what, [broker_location(broker) for broker in up])
 
     async def _poll_and_record(self, broker: int, semaphore: asyncio.Semaphore) -> None:
         """Poll one broker under the concurrency limit, and update its fault and whether it is unresponsive."""
-        location = f"broker {broker}"
+        location = broker_location(broker)
         async with semaphore:
             try:
                 await self.poll_broker(broker)
@@ -148,7 +148,7 @@ class EachBrokerPoller(Poller):
                     else self._silent.discard
                 )
                 update(broker)
-                self.state.set_fault(self.what, location, str(error))
+                self.state.set_fault(self.what, location, str(error), kind=error.kind)
             else:
                 self._silent.discard(broker)
                 self.state.clear_fault(self.what, location)
@@ -191,7 +191,9 @@ class ModePoller(EachBrokerPoller):
     def reaches_any(self) -> bool:
         """Return whether some broker responded at its advertised address when it was last queried."""
         failed = set(self.state.fault_locations(self.what))
-        return any(broker in self._modes and f"broker {broker}" not in failed for broker in self.state.up)
+        return any(
+            broker in self._modes and broker_location(broker) not in failed for broker in self.state.up
+        )
 
     async def find_refusing_brokers(self) -> frozenset[int]:
         """Return the brokers that are listed as up but refuse connections, provided that some broker responds.
@@ -235,7 +237,7 @@ class ModePoller(EachBrokerPoller):
     def _report_late_broker(self, broker: int) -> None:
         """Report a fault for a broker that has never responded, so that it does not look healthy until its timeout."""
         if broker not in self._modes:
-            self.state.set_fault(self.what, f"broker {broker}", "no response yet")
+            self.state.set_fault(self.what, broker_location(broker), "no response yet")
 
     def _report_mode(self, versions: ApiVersions, broker: int | None) -> None:
         """Update and report the cluster's mode and metadata version from one broker's API versions."""

@@ -13,7 +13,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.client.requests.topic_configs import TOPICS_PER_REQUEST, describe_topic_configs
-from ktui.adapters.cluster.model import THROTTLE
+from ktui.adapters.cluster.model import THROTTLE, broker_location
 from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError, RequestError
 from ktui.adapters.polling.poller import Poller, PollState
 
@@ -67,7 +67,7 @@ class ThrottlesPoller(Poller):
             zip(up, await asyncio.gather(*map(self._fetch_throttled_replica_keys, up)), strict=True)
         )
         before = self._silent
-        self._silent = [f"broker {broker}" for broker, keys in keys_by_broker.items() if keys is None]
+        self._silent = [broker_location(broker) for broker, keys in keys_by_broker.items() if keys is None]
         # Back off, because an unreachable broker may stay unreachable, and each retry queries all brokers.
         self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else RETRY_INTERVAL_S
         config_keys = sorted(frozenset().union(*filter(None, keys_by_broker.values())))
@@ -77,7 +77,9 @@ class ThrottlesPoller(Poller):
             else frozenset()
         )
         leftover = [
-            f"broker {broker}" for broker, keys in keys_by_broker.items() if in_use.intersection(keys or ())
+            broker_location(broker)
+            for broker, keys in keys_by_broker.items()
+            if in_use.intersection(keys or ())
         ]
         for location in leftover:
             self.state.set_fault(THROTTLE, location, LEFTOVER_THROTTLE_MESSAGE)

@@ -101,4 +101,4 @@ async def _fetch_configs(client: KafkaClient, name: str) -> tuple[ConfigValue, .
 
 def _fault_from_error(fault_name: str, location: str, error: AdapterError) -> ReadFailure:
     """Return a fault for an error, stamped with the current time."""
-    return ReadFailure(fault_name, location, str(error), time.time())
+    return ReadFailure.from_error(fault_name, location, error, time.time())

@@ -115,7 +115,7 @@ async def fetch_topic_producers(
         if not isinstance(error, NotSupportedError)
     }
     faults = (
-        ReadFailure(fault_name, leader_text(topic.name, broker), str(error), time.time())
+        ReadFailure.from_error(fault_name, leader_text(topic.name, broker), error, time.time())
         for fault_name, by_broker in (("producers", errors), ("transactional IDs", failed))
         for broker, error in by_broker.items()
     )

@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.jobs import JobKind
@@ -127,7 +127,7 @@ async def read_traffic(
         try:
             counters = await MetricsEndpoint(config.metrics_urls[broker], config.via).fetch()
         except AdapterError as error:
-            faults.append(ReadFailure("metrics", f"broker {broker}", str(error), time.time()))
+            faults.append(ReadFailure.from_error("metrics", broker_location(broker), error, time.time()))
             return
         bytes_in.update({topic: round(count) for topic, count in counters.topic_bytes_in.items()})
         bytes_out.update({topic: round(count) for topic, count in counters.topic_bytes_out.items()})

@@ -9,7 +9,13 @@ from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import NO_TOPICS_RETURNED, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import (
+    NO_TOPICS_RETURNED,
+    BrokerState,
+    ClusterSnapshot,
+    ReadFailure,
+    broker_location,
+)
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.review.blocking import BlockingTransactions
@@ -116,7 +122,7 @@ class TopicReviewer:
         )
         hidden = await check_hidden_topics(self._client, self._snapshot, sizes, self._is_selected)
         down = [
-            ReadFailure("log dirs", f"broker {broker.id}", "the broker is down", time.time())
+            ReadFailure("log dirs", broker_location(broker.id), "the broker is down", time.time())
             for broker in self._snapshot.brokers
             if broker.state is BrokerState.MISSING
         ]

@@ -13,7 +13,13 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.requests.topic_configs import TOPICS_PER_REQUEST
 from ktui.adapters.client.requests.topic_settings import fetch_parsed_configs
-from ktui.adapters.cluster.model import HIDDEN_TOPICS, ClusterSnapshot, DiskSizes, ReadFailure
+from ktui.adapters.cluster.model import (
+    HIDDEN_TOPICS,
+    ClusterSnapshot,
+    DiskSizes,
+    ReadFailure,
+    broker_location,
+)
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.reading import batches
 from ktui.adapters.polling.hidden_topics import (
@@ -40,7 +46,7 @@ async def read_sizes(client: KafkaClient, brokers: Sequence[int]) -> tuple[DiskS
         else:
             reason = ", ".join(f"{d.path}: {d.error}" for d in responses[broker].directories if d.error)
         if reason:
-            faults.append(ReadFailure("log dirs", f"broker {broker}", reason, time.time()))
+            faults.append(ReadFailure("log dirs", broker_location(broker), reason, time.time()))
 
     await asyncio.gather(*map(read_broker, brokers))
     sizes = DiskSizes(
@@ -62,7 +68,7 @@ async def check_hidden_topics(
     try:
         hidden = (await classify_missing_in_batches(link, names)).hidden
     except AdapterError as error:
-        return [ReadFailure(*HIDDEN_TOPICS, str(error), time.time())]
+        return [ReadFailure.from_error(*HIDDEN_TOPICS, error, time.time())]
     reason = hidden_topics_message(len(hidden), is_any=bool(listed))
     return [ReadFailure(*HIDDEN_TOPICS, reason, time.time())] if hidden else []
 

@@ -9,7 +9,6 @@ from ktui.adapters.cluster.model import CLUSTER_MISMATCH, ClusterSnapshot, ReadF
 from ktui.tui.text.formats import NO_RIGHT, UNKNOWN, age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import unsupported_names, unsupported_note
-from ktui.tui.text.verdict import is_permission_failure
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 DEFAULT_FAILURE_LINES: Final = 2
@@ -50,4 +49,4 @@ def _format_failure(fault: ReadFailure, now: float) -> Line:
 def missing_value_text(snapshot: ClusterSnapshot, what: str, where: str | None = None) -> str:
     """Return the placeholder for a missing value: `denied` if a permission is missing, and `?` otherwise."""
     relevant = (fault for fault in snapshot.faults if fault.what == what and where in (None, fault.where))
-    return NO_RIGHT if any(is_permission_failure(fault.reason) for fault in relevant) else UNKNOWN
+    return NO_RIGHT if any(fault.is_denied for fault in relevant) else UNKNOWN

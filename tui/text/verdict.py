@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.model import ClusterSnapshot, is_denied_reason
 from ktui.frozen import frozen
 from ktui.widgets.text.cells import TextRun, Tone
 
@@ -13,8 +13,6 @@ ALARM_SYMBOL = "▲"
 NO_TOPICS = "There are no topics yet."
 NO_VISIBLE_TOPICS_MESSAGE = "No topics are visible: either none exist or you lack Describe on Topic."
 NO_BROKER_RESPONDS = "No broker is responding. The data shown may be out of date."
-PERMISSION_PREFIX = "needs "
-"""The prefix of a failure reason that reports a missing permission."""
 
 
 @frozen
@@ -36,10 +34,11 @@ CONNECTING: Final = HealthIndicator("connecting…", Tone.MUTED, "○")
 
 def lacks_permissions(snapshot: ClusterSnapshot) -> bool:
     """Return whether any read is known to have been denied, in which case more data may be hidden."""
-    reasons = (snapshot.controller_reason, *(fault.reason for fault in snapshot.faults))
-    return any(map(is_permission_failure, reasons))
+    return is_permission_failure(snapshot.controller_reason) or any(
+        fault.is_denied for fault in snapshot.faults
+    )
 
 
 def is_permission_failure(reason: str | None) -> bool:
     """Return whether a failure reason reports a missing permission."""
-    return reason is not None and reason.startswith((PERMISSION_PREFIX, "requires ", "not authorized"))
+    return is_denied_reason(reason)

@@ -107,7 +107,7 @@ class PeriodicReader(Generic[T]):
         """
         if self.error is None or self.value is None:
             return ()
-        return (ReadFailure(what, where, str(self.error), self._failing_since),)
+        return (ReadFailure.from_error(what, where, self.error, self._failing_since),)
 
     async def _store_result(self, request: Future[T]) -> None:
         """Wait for a request, store its result or error, and notify the owner."""

@@ -429,6 +429,6 @@ def coordinator_issue(
     leader = column(topic.table, Column.LEADER)[index]
     if leader < 0:
         return _leaderless_issue(snapshot, topic, index)
-    reason = next((fault.reason for fault in faults if fault.where == f"broker {leader}"), None)
+    reason = next((fault.reason for fault in faults if fault.broker == leader), None)
     since = next((broker.since for broker in snapshot.brokers if broker.id == leader), None)
     return None if reason is None else BrokerIssue(leader, reason, since)

@@ -15,6 +15,7 @@ from functools import partial
 from typing import Final, TypeVar
 from urllib.parse import urlsplit
 
+from ktui.adapters.cluster.model import broker_location
 from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, ProtocolError
 from ktui.adapters.common.secret import Secret
@@ -178,11 +179,11 @@ class MetricsPoller(Poller):
 
     async def _poll_broker(self, broker: int, endpoint: MetricsEndpoint) -> None:
         """Fetch one broker's counters and update its rates, or report the failure."""
-        where = f"broker {broker}"
+        where = broker_location(broker)
         try:
             counters = await endpoint.fetch()
         except AdapterError as error:
-            self.state.set_fault(self.what, where, str(error))
+            self.state.set_fault(self.what, where, str(error), kind=error.kind)
             return
         self.state.clear_fault(self.what, where)
         self._exact.update(broker, counters, endpoint.read_at)

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
-from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.model import ClusterSnapshot, broker_location
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import AdapterError
@@ -182,10 +182,10 @@ class IdleTopicsPoller(Poller):
             try:
                 exchanges.append(_Exchange(channel, request, await channel.send(request)))
             except AdapterError as error:
-                self.state.set_fault(self._rates.what, f"broker {leader}", str(error))
+                self.state.set_fault(self._rates.what, broker_location(leader), str(error), kind=error.kind)
                 break
         else:
-            self.state.clear_fault(self._rates.what, f"broker {leader}")
+            self.state.clear_fault(self._rates.what, broker_location(leader))
         return exchanges
 
     async def _process_responses(self, topics: list[Topic], exchanges: list[_Exchange]) -> None:
@@ -199,7 +199,9 @@ class IdleTopicsPoller(Poller):
             try:
                 decoded = await run_steps(decode(response.version, response.data))
             except AdapterError as error:
-                self.state.set_fault(self._rates.what, f"broker {channel.broker}", str(error))
+                self.state.set_fault(
+                    self._rates.what, broker_location(channel.broker), str(error), kind=error.kind
+                )
                 continue
             channel.throttle(decoded.answer.throttle_ms)
             throttle_ms += decoded.answer.throttle_ms

@@ -13,7 +13,7 @@ from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
@@ -95,7 +95,7 @@ def _warn_if_imprecise(first: _ClusterSample, second: _ClusterSample, seconds: f
                 f"rates are accurate only to within {100 * error:.0f} % because the broker responds slowly. "
                 "Measure over a longer interval"
             )
-            second.fail("throughput", f"broker {broker}", reason)
+            second.fail("throughput", broker_location(broker), reason)
 
 
 async def _sample_cluster(
@@ -144,7 +144,7 @@ async def _sample_offsets(
             response = await _request_precise_offsets(channel, request, margin_s)
             decoded = await run_steps(decode(response.version, response.data))
         except AdapterError as error:
-            sample.fail("throughput", f"broker {channel.broker}", error)
+            sample.fail("throughput", broker_location(channel.broker), error)
             return
         sample.margins[channel.broker] = max(response.margin_s, sample.margins.get(channel.broker, 0.0))
         _collect_offsets(decoded.answer, response.at, channel.broker, sample)
@@ -169,7 +169,7 @@ async def _sample_sizes(pool: OffsetsLinks, broker: int, sample: _ClusterSample)
         with timed() as timing:
             response = await describe_log_dirs(pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_S))
     except AdapterError as error:
-        sample.fail("log dirs", f"broker {broker}", error)
+        sample.fail("log dirs", broker_location(broker), error)
         return
     at = timing.at
     for name, sizes in response.replica_bytes.items():

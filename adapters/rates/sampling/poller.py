@@ -9,7 +9,7 @@ from itertools import chain
 from typing import Final
 
 from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, broker_location
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import Steps, run_steps
@@ -181,7 +181,7 @@ class RatesPoller(Poller):
 
     async def _sample_leader(self, leader: int, shares: list[LeaderBatch]) -> None:
         """Sample one leader's batches in order, and report any errors. A failure also fails the remaining batches."""
-        channel, where = self.lines.for_broker(leader), f"broker {leader}"
+        channel, where = self.lines.for_broker(leader), broker_location(leader)
         error_codes: dict[str, int] = {}
         for number, share in enumerate(shares):
             try:
@@ -189,7 +189,7 @@ class RatesPoller(Poller):
             except AdapterError as error:
                 for unsent in shares[number + 1 :]:
                     unsent.fail()
-                self.state.set_fault(self.what, where, str(error))
+                self.state.set_fault(self.what, where, str(error), kind=error.kind)
                 return
             error_codes |= share.refusals
         self.state.clear_fault(self.what, where)
@@ -276,7 +276,7 @@ class RatesPoller(Poller):
         for broker, channel in self.lines.known.items():
             if broker not in leaders and broker not in self._running:
                 channel.reset_failures()
-        locations = (f"broker {broker}" for broker in leaders)
+        locations = (broker_location(broker) for broker in leaders)
         self.state.clear_faults_except(
             self.what,
             [p for location in locations for p in (location, f"topics on {location}")] + [self.where],

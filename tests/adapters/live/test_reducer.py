@@ -2,6 +2,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterIdentified,
@@ -17,7 +19,10 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, Controller, Migration, Mode
 from ktui.adapters.cluster.partitions import build_table, partition_at
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.reducer import TimelineReducer
+from ktui.adapters.problems.model import NO_EFFECT, SuggestedAction
 from tests.adapters.cluster.clusters import broker, partition, stamp, state, table
 
 ZK = SourceName.ZOOKEEPER
@@ -313,3 +318,16 @@ def test_while_no_broker_answers_none_is_up_and_nothing_is_served() -> None:
     assert seen.topics.health.offline == seen.topics.partition_count == 1
     reducer.apply([SourceState(stamp(), *NO_BROKER, None)])
     assert (reducer.snapshot.topics.health.offline, reducer.snapshot.broker(1).state) == (0, BrokerState.UP)
+
+
+@pytest.mark.parametrize("kind", [FailureKind.TICKET, FailureKind.SASL, FailureKind.CLIENT_CERTIFICATE])
+def test_rejected_credentials_take_nothing_offline_but_a_refused_connection_does(kind: FailureKind) -> None:
+    reducer = loaded("a")
+    reducer.apply([SourceState(stamp(), *NO_BROKER, "failed", blocks=True, kind=kind)])
+    [problem] = ProblemDetector().check(reducer.snapshot, now=0).counted_problems
+    assert (problem.next, problem.failure, problem.effect) == (SuggestedAction.AUTHENTICATE, kind, NO_EFFECT)
+    assert {broker.state for broker in reducer.snapshot.brokers} == {BrokerState.UP}
+    assert reducer.snapshot.topics.health.offline == 0
+
+    reducer.apply([SourceState(stamp(), *NO_BROKER, "failed", blocks=True, kind=FailureKind.REFUSED)])
+    assert reducer.snapshot.topics.health.offline == reducer.snapshot.topics.partition_count > 0

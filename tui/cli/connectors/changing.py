@@ -73,6 +73,6 @@ async def change_connector(
         documents.append(connector_summary(await worker.connector(name), {}))
     except AdapterError as error:
         if not isinstance(error, RequestError) or error.code != NOT_FOUND:
-            faults.append(ReadFailure("connectors", worker.url, str(error), time.time()))
+            faults.append(ReadFailure.from_error("connectors", worker.url, error, time.time()))
     print_json({"connectors": documents, "faults": fault_documents(faults)})
     return code

@@ -49,7 +49,8 @@ async def list_connectors(target: ConnectionConfig, *, as_json: bool, as_csv: bo
     )
     if as_json:
         faults = [
-            ReadFailure("connectors", worker.url, str(error), time.time()) for worker, error in result.silent
+            ReadFailure.from_error("connectors", worker.url, error, time.time())
+            for worker, error in result.silent
         ]
         documents = [connector_summary(connector, lags) for connector in connectors]
         print_json({"connectors": documents, "faults": fault_documents(faults)})

@@ -122,7 +122,7 @@ class StopVerdictPoller:
             and self._broker_reader.value is None
             and self._snapshot_reader.value is not None
         ):
-            return (ReadFailure(_FAILURE_NAME, "cluster", str(error), self._began_at),)
+            return (ReadFailure.from_error(_FAILURE_NAME, "cluster", error, self._began_at),)
         return self._broker_reader.faults(_FAILURE_NAME)
 
     @property

@@ -1,0 +1,95 @@
+"""When a connection reads certificates and tokens again, and when it does not."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.common.errors import ConnectError, FailureKind
+from tests.adapters.client.connections.stub import Stub, running
+from tests.adapters.client.connections.test_connection_sasl import (
+    AUTHENTICATE,
+    another_endpoint,
+    oauth,
+    offers,
+    stub,
+    verdict,
+)
+from tests.adapters.client.connections.test_connection_tls import AUTHORITY, CERTIFICATES, server
+from tests.support.patience import PATIENCE_S
+
+
+class Client:
+    def __init__(self, properties: str) -> None:
+        self.now = 0.0
+        self.opener = ConnectionOpener(
+            parse_security(properties, "client.properties"), clock=lambda: self.now
+        )
+
+    async def failure(self, node: Stub, *, is_broker: bool = True) -> FailureKind | None:
+        try:
+            (await self.opener.open(node.address, timeout_s=PATIENCE_S, is_broker=is_broker)).abort()
+        except ConnectError as error:
+            return error.kind
+        return None
+
+
+@pytest.mark.parametrize("is_requested", [False, True])
+async def test_a_truststore_is_reloaded_after_a_pause_or_on_request(
+    tmp_path: Path, is_requested: bool
+) -> None:
+    truststore, node = tmp_path / "ca.pem", Stub(tls=server())
+    truststore.write_text(
+        "-----BEGIN CERT" + (CERTIFICATES / "client.pem").read_text().split("-----BEGIN CERT")[1]
+    )
+    client = Client(f"security.protocol=SSL\nssl.truststore.location={truststore}")
+    async with running(node):
+        assert await client.failure(node) is FailureKind.SERVER_CERTIFICATE
+        truststore.write_text("half written")
+        assert await client.failure(node) is FailureKind.SERVER_CERTIFICATE
+        shutil.copy(AUTHORITY, truststore)
+        assert await client.failure(node) is FailureKind.SERVER_CERTIFICATE
+        if is_requested:
+            client.opener.retry_now()
+        else:
+            client.now += RELOAD_INTERVAL_S
+        assert await client.failure(node) is None
+
+
+async def test_only_a_new_token_file_ends_the_wait_after_the_last_rejection(tmp_path: Path) -> None:
+    token, node = tmp_path / "token", stub(lambda asked: verdict(0 if b"renewed" in asked.tail else 58))
+    token.write_text("expired")
+    client = Client(oauth(token.as_uri()))
+    async with running(node):
+        for _ in range(5):
+            assert await client.failure(node) is FailureKind.TOKEN_FILE
+            client.now += 3_600
+        assert node.keys().count(AUTHENTICATE) == 3
+        token.write_text("renewed")
+        assert await client.failure(node) is None
+
+
+@pytest.mark.parametrize(
+    ("has_sasl", "is_broker", "fetches"),
+    [(False, False, 1), (False, True, 1), (True, False, 1), (True, True, 2)],
+)
+async def test_only_a_brokers_rejection_discards_a_token(
+    has_sasl: bool, is_broker: bool, fetches: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+    broker, other = stub(verdict()), stub(verdict(58), handshake=None if has_sasl else offers(error=34))
+    with another_endpoint() as issuer:
+        client = Client(oauth(issuer.url))
+        async with running(broker, other):
+            failures = [
+                await client.failure(broker),
+                await client.failure(other, is_broker=is_broker),
+                await client.failure(broker),
+            ]
+    assert failures == [None, FailureKind.TOKEN if has_sasl else FailureKind.SASL, None]
+    assert len(issuer.asked) == fetches

@@ -1,0 +1,33 @@
+"""The kind of a failure decides how it is treated. Its text does so only in recordings that have no kinds."""
+
+from __future__ import annotations
+
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.cluster.model import ReadFailure, broker_location
+from ktui.adapters.common.errors import AllAddressesFailedError, ConnectError, ConnectStep, FailureKind
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
+
+
+def recorded(code: ErrorCode, message: str) -> ReadFailure:
+    failure = ReadFailure.from_error("log dirs", broker_location(7), error_for_code(code, message), 0)
+    return from_plain(to_plain(failure), ReadFailure)
+
+
+def test_the_error_code_outranks_the_servers_wording() -> None:
+    assert recorded(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Forbidden").is_denied
+    assert recorded(ErrorCode.UNSUPPORTED_VERSION, "Not implemented").is_unsupported
+    violation = recorded(ErrorCode.POLICY_VIOLATION, "requires three replicas")
+    assert (violation.is_denied, violation.broker) == (False, 7)
+
+
+def test_a_failure_recorded_without_a_kind_keeps_its_meaning() -> None:
+    stored = {"what": "log dirs", "where": "broker 2", "reason": "needs Describe on Cluster", "since": 0}
+    failure = from_plain(stored, ReadFailure)
+    assert (failure.is_denied, failure.is_authentication, failure.broker) == (True, False, 2)
+
+
+def test_a_dead_broker_does_not_hide_that_another_rejects_the_credentials() -> None:
+    dead = ConnectError("a:1", ConnectStep.CONNECT, "nothing listens", FailureKind.REFUSED)
+    rejecting = ConnectError("b:1", ConnectStep.SASL, "Ticket expired", FailureKind.TICKET)
+    assert AllAddressesFailedError([dead, dead]).is_refused
+    assert AllAddressesFailedError([dead, rejecting]).kind is FailureKind.TICKET
