@@ -53,6 +53,10 @@ class Jobs:
     def are_running(self) -> bool:
         return bool(self._tasks)
 
+    def has_recent(self, within_s: float, *kinds: JobKind) -> bool:
+        """Return whether a job of one of these kinds is running, and has been for less than `within_s`."""
+        return any(job.kind in kinds and self.age_s(job) < within_s for job in self._tasks)
+
     def is_running(self, job: CoordinatorJob) -> bool:
         return job in self._tasks
 

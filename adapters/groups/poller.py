@@ -46,7 +46,7 @@ from ktui.adapters.groups.reading import (
 )
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.requests.list_groups import list_groups
-from ktui.adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S, GroupPollSchedule
+from ktui.adapters.groups.schedule import MIN_CYCLE_S, PRIORITY_CYCLE_S, GroupPollSchedule, next_cycle_at
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnapshot
 from ktui.adapters.groups.store import GroupStore
 from ktui.adapters.groups.unread import read_first_records
@@ -63,6 +63,8 @@ BACKGROUND_PUBLISH_DELAY_S: Final = 5.0
 """The delay before updates to off-screen groups are published, so that screens do not redraw for each."""
 PUBLISH_DELAY_S: Final = 0.05
 """Updates within this time are published together, such as several brokers' lists or a group's offsets and ends."""
+MAX_HOLD_S: Final = 1.0
+"""How long a poller with a `cycle_s` holds results back for a slower broker."""
 
 _COMMIT_PATTERNS_JOB: Final = CoordinatorJob(JobKind.HABITS, -1)
 
@@ -84,9 +86,16 @@ class GroupPoller:
     ) -> None:
         self.snapshot = snapshot
         self.pace, self.idle_step_s = 1.0, IDLE_STEP_S
+        self.cycle_s: float | None = None
+        """The interval of an unattended poller, which saves CPU time by handling all brokers' responses together."""
+        self._held_since: float | None = None
+        self._next_cycle_at: dict[int, float] = {}
         self._pool = pool
         self._store = GroupStore()
         self._interest = NO_INTEREST
+        self._visible: dict[int, list[GroupListing]] = {}
+        self._visible_source: tuple[object, object] = (None, None)
+        """The group list and the names from which `_visible` was built."""
         self._wakeup = asyncio.Event()
         self._jobs = Jobs(self._handle_job_failed, self._handle_job_done)
         self._requested: dict[int, set[str]] = {}
@@ -109,6 +118,14 @@ class GroupPoller:
     def view(self) -> GroupsSnapshot:
         return self._store.view
 
+    @property
+    def is_mid_cycle(self) -> bool:
+        """Return whether results of the current cycle are about to be published."""
+        return self._held_since is not None or self._expects_responses()
+
+    def _expects_responses(self) -> bool:
+        return self._jobs.has_recent(MAX_HOLD_S, JobKind.LIST, JobKind.GROUPS, JobKind.ENDS, JobKind.RECORDS)
+
     def set_interest(self, wanted: GroupInterest) -> None:
         """Set which group data is visible, and start polling it immediately."""
         if wanted.topic != self._interest.topic:
@@ -126,6 +143,7 @@ class GroupPoller:
     def refresh(self) -> None:
         """Poll all visible data again immediately."""
         self._jobs.forget(*JobKind)
+        self._next_cycle_at.clear()
         self._wakeup.set()
 
     async def run(self) -> None:
@@ -135,13 +153,32 @@ class GroupPoller:
             while True:
                 self._wakeup.clear()
                 self._start_due_jobs()
+                await self._publish_held_results()
                 try:
-                    async with asyncio.timeout(self.idle_step_s if self._interest.is_nothing else STEP_S):
+                    async with asyncio.timeout(self._step_s()):
                         await self._wakeup.wait()
                 except TimeoutError:
                     continue
         finally:
             self._jobs.stop()
+
+    def _step_s(self) -> float:
+        """Return the longest time until the scheduler runs again."""
+        if self.cycle_s is not None:
+            now = time.monotonic()
+            return next_cycle_at(now, IDLE_STEP_S) - now
+        return self.idle_step_s if self._interest.is_nothing else STEP_S
+
+    async def _publish_held_results(self) -> None:
+        """Publish the results of a cycle once it is complete, or has waited long enough for a slow broker."""
+        self._store.defers_details = self.cycle_s is not None
+        since = self._held_since
+        if since is None or (self._expects_responses() and time.monotonic() - since < MAX_HOLD_S):
+            return
+        await self._store.flush()
+        self._held_since = None
+        self._pattern_queue.offer(self.view.details.values())
+        self._publish()
 
     def _start_due_jobs(self) -> None:
         """Start every polling job that is due."""
@@ -153,14 +190,15 @@ class GroupPoller:
             del self._requested[gone]
             self._jobs.forget_broker(gone)
         for broker in brokers:
-            period_s = self.rounds.lasts_s if is_idle else LIST_INTERVAL_S
+            period_s = self.rounds.lasts_s if is_idle else max(LIST_INTERVAL_S, self.cycle_s or 0.0)
             if self._store.awaits_list(broker):
                 period_s = COORDINATOR_SETTLE_S
             if self._is_due(CoordinatorJob(JobKind.LIST, broker), period_s):
                 self._jobs.start(CoordinatorJob(JobKind.LIST, broker), self._poll_group_list(broker))
             self._schedule_visible_groups(broker)
             self._schedule_consumer_search(broker)
-        self._schedule_background_poll()
+        if self.cycle_s is None:
+            self._schedule_background_poll()
         self._schedule_leader_requests()
         self._schedule_commit_patterns()
 
@@ -197,11 +235,14 @@ class GroupPoller:
         job = CoordinatorJob(JobKind.GROUPS, broker)
         if self._jobs.is_running(job):
             return
-        visible = self._visible_groups(broker)
-        requested = self._requested.setdefault(broker, set())
-        if self._is_due(job, GROUPS_INTERVAL_S):
+        requested, now = self._requested.setdefault(broker, set()), time.monotonic()
+        if self.cycle_s is None:
+            if self._is_due(job, GROUPS_INTERVAL_S):
+                requested.clear()
+        elif now >= self._next_cycle_at.get(broker, now):
+            self._next_cycle_at[broker] = next_cycle_at(now, self.cycle_s * max(1.0, self.pace))
             requested.clear()
-        new = [group for group in visible if group.name not in requested]
+        new = [group for group in self._visible_groups(broker) if group.name not in requested]
         if new:
             requested.update(group.name for group in new)
             self._jobs.start(job, self._poll_visible_groups(broker, new))
@@ -218,6 +259,8 @@ class GroupPoller:
 
     def _schedule_leader_requests(self) -> None:
         """Start the queued requests for end offsets and first unread records on leaders that are idle."""
+        if self.cycle_s is not None and self._jobs.has_recent(MAX_HOLD_S, JobKind.GROUPS):
+            return  # Each leader then gets one request for the groups of all coordinators.
         for leader in list(self._pending_ends):
             job = CoordinatorJob(JobKind.ENDS, leader)
             if not self._jobs.is_running(job):
@@ -250,8 +293,12 @@ class GroupPoller:
 
     def _visible_groups(self, broker: int) -> list[GroupListing]:
         """Return the visible groups that the broker coordinates."""
-        known = (self.view.by_name.get(name) for name in sorted(self._interest.groups))
-        return [group for group in known if group is not None and group.coordinator == broker]
+        by_name, names = self.view.by_name, self._interest.groups
+        if self._visible_source[0] is not by_name or self._visible_source[1] is not names:
+            self._visible_source, self._visible = (by_name, names), {}
+            for group in filter(None, map(by_name.get, sorted(names))):
+                self._visible.setdefault(group.coordinator, []).append(group)
+        return self._visible.get(broker, [])
 
     def _link(self, broker: int) -> Link:
         """Return a link to the broker on the lane for group requests."""
@@ -295,7 +342,9 @@ class GroupPoller:
     def _finish_job(self, job: CoordinatorJob) -> None:
         """Wake the scheduler and schedule a publication, with a longer delay after a background poll."""
         self._wakeup.set()
-        if job.kind is JobKind.ROUND:
+        if self.cycle_s is not None:
+            self._held_since = self._held_since or time.monotonic()
+        elif job.kind is JobKind.ROUND:
             self._publish_within(BACKGROUND_PUBLISH_DELAY_S)
         else:
             self._publish_soon()
@@ -329,7 +378,7 @@ class GroupPoller:
         """List the broker's groups, store them, and give newly appeared groups polling priority."""
         requested_at = time.monotonic()
         groups = await list_groups(self._link(broker), broker)
-        if self.view.is_listed:
+        if self.view.is_listed and self.cycle_s is None:
             self._priority_groups.update(
                 group.name for group in groups if group.name not in self.view.by_name
             )
@@ -437,7 +486,8 @@ class GroupPoller:
             raise
         await self._store.write(self._store.ends_in_steps(committed, keys, *ranges))
         visible = self._interest.groups & set(names)
-        self._pattern_queue.offer(self.view.details[name] for name in visible & self.view.details.keys())
+        if self.cycle_s is None:
+            self._pattern_queue.offer(self.view.details[name] for name in visible & self.view.details.keys())
         if visible:
             self._pending_records.setdefault(leader, set()).update(visible)
 

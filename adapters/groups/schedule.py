@@ -24,6 +24,11 @@ _AVERAGE_PARTITIONS_PER_S: Final = 170.0
 """The average polling rate that sets the cycle length, between `MIN_CYCLE_S` and `MAX_CYCLE_S`."""
 
 
+def next_cycle_at(after: float, period_s: float) -> float:
+    """Return the first multiple of the period after a time, so that pollers with equal periods run together."""
+    return (after // period_s + 1) * period_s
+
+
 class GroupPollSchedule:
     """A schedule that polls each group once per cycle, in batches from one coordinator at a time.
 

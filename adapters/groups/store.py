@@ -93,6 +93,8 @@ class GroupStore:
         """The visible groups, which are never evicted."""
         self.last_active: dict[str, LastActive] = {}
         """Groups that an earlier run saw with members; each entry is used once."""
+        self.defers_details = False
+        """Whether writes leave rebuilding the groups' details to `flush`, so that many responses share the work."""
         self._lock = asyncio.Lock()
         self._writers = self._deferred_writes = 0
         self._dirty: dict[str, bool] = {}
@@ -118,11 +120,15 @@ class GroupStore:
                 with freeze_allocations(least=_GC_FREEZE_THRESHOLD):
                     result = await run_steps(coalesce_steps(steps))
                     self._deferred_writes = self._deferred_writes + 1 if self._writers > 1 else 0
-                    if self._deferred_writes % _MAX_DEFERRED_WRITES == 0:
+                    if self._deferred_writes % _MAX_DEFERRED_WRITES == 0 and not self.defers_details:
                         await run_steps(coalesce_steps(self._publish_dirty()))
                 return result
         finally:
             self._writers -= 1
+
+    async def flush(self) -> None:
+        """Rebuild and publish the details of the groups that have changed."""
+        await self.write(self._publish_dirty())
 
     def _write_blocking(self, steps: Steps[None]) -> None:
         """Run an incremental update and publish its changes without yielding to the event loop."""

@@ -14,6 +14,7 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.groups.log_offsets import LeaderRanges, merge_ranges
 from ktui.adapters.groups.model import GroupListing
 from ktui.adapters.groups.poller import GROUPS_INTERVAL_S
+from ktui.adapters.groups.schedule import next_cycle_at
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.state_publisher import ClusterState
@@ -45,7 +46,17 @@ _CHECK_INTERVAL_S: Final = 0.5
 class MetricsExporter:
     """A Prometheus exporter for one cluster, which polls offsets and groups and keeps a rendered page ready."""
 
-    def __init__(self, cluster: LiveCluster, name: str, *, each_partition: bool = False) -> None:
+    def __init__(
+        self,
+        cluster: LiveCluster,
+        name: str,
+        *,
+        each_partition: bool = False,
+        interval_s: float = GROUPS_INTERVAL_S,
+        is_alone: bool = False,
+    ) -> None:
+        self._is_alone = is_alone
+        self._interval_s = interval_s
         self._cluster = cluster
         self._name = name
         self._each_partition = each_partition
@@ -55,7 +66,7 @@ class MetricsExporter:
         """
         poll_state = cluster.poll.state
         self._offsets = OffsetRangePoller(
-            cluster.pool, lambda: cluster.pictures.snapshot().topics, poll_state.must_wait_s
+            cluster.pool, lambda: cluster.pictures.snapshot().topics, poll_state.must_wait_s, interval_s
         )
         self.page: CompressedPage = {}
         self._topics = TopicMap.of(())
@@ -77,31 +88,52 @@ class MetricsExporter:
     async def _watch_all_groups(self) -> None:
         """Keep marking every group as visible, so that its members and time lag are polled."""
         groups, names = self._cluster.groups, None
+        groups.cycle_s, details = self._interval_s, None
         while True:
             if groups.view.by_name is not names:
                 names = groups.view.by_name
                 groups.set_interest(GroupInterest(has_list=True, groups=frozenset(names)))
-            groups.pace = max(
-                1.0, _count_group_partitions(groups.view) / GROUP_PARTITIONS_PER_S / GROUPS_INTERVAL_S
-            )
-            await asyncio.sleep(_CHECK_INTERVAL_S)
+            if groups.view.details is not details:
+                details, count = groups.view.details, _count_group_partitions(groups.view)
+                groups.pace = max(1.0, count / GROUP_PARTITIONS_PER_S / self._interval_s)
+            await _next_check()
+
+    async def _wait_for_changes(self, state: ClusterState, offsets: Sequence[LeaderRanges]) -> None:
+        """Wait until a page would differ from the one that was rendered from these inputs.
+
+        Changes to brokers and partitions are rendered at once. New offsets wait briefly for the groups of their cycle.
+        """
+        due_at = time.monotonic() + 2 * self._interval_s  # Data that is no longer updated must expire.
+        rendered, groups = _group_readings(state.groups), state.groups
+        while time.monotonic() < due_at:
+            await _next_check()
+            latest, poller = self._cluster.pictures.picture, self._cluster.groups
+            if (
+                latest.snapshot.topics is not state.snapshot.topics
+                or latest.snapshot.brokers != state.snapshot.brokers
+            ):
+                return
+            if latest.groups is not groups and _group_readings(groups := latest.groups) != rendered:
+                return
+            awaits_groups = poller.is_mid_cycle or poller.view is not groups
+            if not awaits_groups and [*map(id, self._offsets.answers)] != [*map(id, offsets)]:
+                return
 
     async def _render_pages(self) -> None:
-        """Render pages on a worker thread forever, pausing in proportion to the time that each one takes."""
+        """Render a page on a worker thread after each change, pausing in proportion to the time that it takes."""
         while True:
-            state = self._cluster.pictures.picture
+            state, offsets = self._cluster.pictures.picture, self._offsets.answers
             count = max(state.snapshot.topics.partition_count, _count_group_partitions(state.groups))
             self._was_large |= count > MAX_EXPORTED_PARTITIONS
-            read_after = time.time() - 2 * GROUPS_INTERVAL_S * self._cluster.groups.pace - STALE_GRACE_S
+            read_after = time.time() - 2 * self._interval_s * self._cluster.groups.pace - STALE_GRACE_S
             per_partition = self._each_partition or not self._was_large
-            work = partial(
-                self._render_page, state, self._offsets.answers, read_after, each_partition=per_partition
-            )
+            work = partial(self._render_page, state, offsets, read_after, each_partition=per_partition)
             if isinstance(took_s := await daemon_thread.start(work, "ktui-metrics"), Exception):
                 # otherwise the last page would be served as current for as long as the error lasts
                 self.page = {}
                 raise took_s
             await asyncio.sleep(max(MIN_PAUSE_S, PAUSE_FACTOR * took_s))
+            await self._wait_for_changes(state, offsets)
 
     def _render_page(
         self,
@@ -114,7 +146,7 @@ class MetricsExporter:
         """Render, compress and store one metrics page, and return the CPU time that it took."""
         started_at = time.thread_time()
         page = build_metrics_page(state, merge_ranges(responses), read_after, each_partition=each_partition)
-        packed = compress_page(page, self._name)
+        packed = compress_page(page, self._name, is_alone=self._is_alone)
         with self._lock:
             self.page, self._topics, self._groups = packed, state.snapshot.topics, state.groups.by_name
         return time.thread_time() - started_at
@@ -151,6 +183,19 @@ def build_metrics_page(
     write_topics(writer, snapshot, ranges)
     write_groups(writer, picture.groups, snapshot.topics, ranges.starts, read_after)
     return writer.page()
+
+
+async def _next_check() -> None:
+    """Sleep until the next check. Checks are aligned, so that they share a wake-up."""
+    now = time.monotonic()
+    await asyncio.sleep(next_cycle_at(now, _CHECK_INTERVAL_S) - now)
+
+
+def _group_readings(view: GroupsSnapshot) -> Mapping[str, object]:
+    """Return a value for each group that changes when its offsets, lag or time lag have been read."""
+    return {
+        name: (detail.read_at, detail.lag, detail.behind_s is None) for name, detail in view.details.items()
+    }
 
 
 def _count_group_partitions(view: GroupsSnapshot) -> int:

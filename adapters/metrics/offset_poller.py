@@ -15,6 +15,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.log_offsets import LeaderRanges, Parts, fetch_ranges
+from ktui.adapters.groups.schedule import next_cycle_at
 from ktui.adapters.rates.sampling.offsets_channel import OffsetsLinks
 
 PERIOD_S: Final = 5.0
@@ -39,13 +40,17 @@ class OffsetRangePoller:
     """
 
     def __init__(
-        self, pool: OffsetsLinks, topics: Callable[[], TopicMap], must_wait_s: Callable[[], float]
+        self,
+        pool: OffsetsLinks,
+        topics: Callable[[], TopicMap],
+        must_wait_s: Callable[[], float],
+        interval_s: float = PERIOD_S,
     ) -> None:
         self._pool = pool
         self._topics = topics
         self._must_wait_s = must_wait_s
         self._responses: dict[int, _LeaderResponse] = {}
-        self._period_s = PERIOD_S
+        self._interval_s = self._period_s = interval_s
         self.silent: set[int] = set()
         """The leaders whose last request failed."""
 
@@ -75,9 +80,11 @@ class OffsetRangePoller:
                 in_flight = {leader: task for leader, task in in_flight.items() if not task.done()}
                 for leader in leaders.keys() - in_flight.keys():
                     in_flight[leader] = tasks.create_task(self._poll_leader(leader, leaders[leader]))
-                self._period_s = max(PERIOD_S, topics.partition_count / PARTITIONS_PER_S)
+                self._period_s = max(self._interval_s, topics.partition_count / PARTITIONS_PER_S)
                 await asyncio.sleep(
-                    started_at + self._period_s - time.monotonic() if leaders else _CHECK_INTERVAL_S
+                    next_cycle_at(started_at, self._period_s) - time.monotonic()
+                    if leaders
+                    else _CHECK_INTERVAL_S
                 )
                 await asyncio.sleep(self._must_wait_s())
 

@@ -24,7 +24,8 @@ PATH: Final = "/metrics"
 CLIENT_TIMEOUT_S: Final = 20.0
 """The time that a client may take to send its request, and to read each piece of the response."""
 MAX_CONNECTIONS: Final = 64
-_POLL_S: Final = 0.1
+_POLL_S: Final = 1.0
+"""How often the idle server checks for `shutdown`. Requests wake it at once."""
 
 PageProviders = Mapping[str, Callable[[], CompressedPage]]
 """A thread-safe function that returns the latest page, for each cluster name."""

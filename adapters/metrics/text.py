@@ -12,7 +12,6 @@ from ktui.adapters.metrics.gzip_pieces import CompressedPiece, compress_piece
 from ktui.frozen import frozen
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
-_ESCAPED: Final = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n"})
 _LINE_BREAK: Final = compress_piece(b"\n")
 _BLOCK_BYTES: Final = 1 << 18
 """The size of a block, which is the unit that is recompressed to remove samples."""
@@ -60,7 +59,12 @@ CompressedPage = Mapping[MetricFamily, Sequence[_SampleBlock]]
 
 def format_labels(**values: object) -> str:
     """Format keyword arguments as escaped Prometheus labels, without the braces."""
-    return ",".join(f'{name}="{str(value).translate(_ESCAPED)}"' for name, value in values.items())
+    return ",".join([f'{name}="{_escape(str(value))}"' for name, value in values.items()])
+
+
+def _escape(value: str) -> str:
+    """Escape a label value. This is several times faster than `str.translate`."""
+    return value.replace("\\", r"\\").replace('"', r"\"").replace("\n", r"\n")
 
 
 class PageWriter:
@@ -114,13 +118,19 @@ class PageWriter:
         return dict(self._lines)
 
 
-def compress_page(page: MetricsPage, cluster: str) -> CompressedPage:
-    """Compress a page's samples into blocks that are ready to serve, with and without the cluster label."""
-    return {family: list(_compress_blocks(samples, family, cluster)) for family, samples in page.items()}
+def compress_page(page: MetricsPage, cluster: str, *, is_alone: bool = False) -> CompressedPage:
+    """Compress a page's samples into blocks that are ready to serve, with and without the cluster label.
+
+    Set `is_alone` if the page is never served together with another cluster's, which saves the labelled copy.
+    """
+    return {
+        family: list(_compress_blocks(samples, family, cluster, is_alone=is_alone))
+        for family, samples in page.items()
+    }
 
 
 def _compress_blocks(
-    samples: Sequence[tuple[SampleSubject, bytes]], family: MetricFamily, cluster: str
+    samples: Sequence[tuple[SampleSubject, bytes]], family: MetricFamily, cluster: str, *, is_alone: bool
 ) -> Iterator[_SampleBlock]:
     """Split one family's samples into blocks of about `_BLOCK_BYTES`, and compress each block."""
     size = first = 0
@@ -129,13 +139,12 @@ def _compress_blocks(
         if size >= _BLOCK_BYTES or end == len(samples):
             subjects, texts = zip(*samples[first:end], strict=True)
             lines, counts = b"".join(texts), tuple(text.count(b"\n") for text in texts)
-            with_cluster = compress_piece(_add_cluster_label(lines, family, cluster))
-            yield _SampleBlock(
-                with_cluster if family.names_cluster else compress_piece(lines),
-                with_cluster,
-                subjects,
-                counts,
-            )
+            if family.names_cluster:
+                lines = _add_cluster_label(lines, family, cluster)
+            alone = among_others = compress_piece(lines)
+            if not (family.names_cluster or is_alone):
+                among_others = compress_piece(_add_cluster_label(lines, family, cluster))
+            yield _SampleBlock(alone, among_others, subjects, counts)
             size, first = 0, end
 
 

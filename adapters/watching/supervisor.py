@@ -33,6 +33,7 @@ RELOAD_INTERVAL_S: Final = 5.0
 SLOW_RELOAD_INTERVAL_S: Final = 300.0
 """The reload interval for settings that are invalid, or whose reload may start a program."""
 _POLL_INTERVAL_S: Final = 0.1
+_CONNECTED_POLL_INTERVAL_S: Final = 0.5
 _EMPTY_STATE: Final = ClusterState()
 
 CompanionTask = Callable[[LiveCluster], Coroutine[Any, Any, None]]
@@ -187,7 +188,7 @@ class ClusterSupervisor:
             async with asyncio.TaskGroup() as tasks:
                 sources = tasks.create_task(cluster.run(with_groups=True, with_connectors=True))
                 while is_connected or not wait_s:
-                    await asyncio.sleep(_POLL_INTERVAL_S)
+                    await asyncio.sleep(_CONNECTED_POLL_INTERVAL_S if is_connected else _POLL_INTERVAL_S)
                     if not is_connected and cluster.poll.state.brokers:
                         is_connected = True
                         tasks.create_task(self._companion(cluster))

@@ -23,7 +23,7 @@ from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.live.supervision import supervise_watch
 from ktui.adapters.metrics.exporter import MetricsExporter
-from ktui.adapters.metrics.offset_poller import STALE_GRACE_S
+from ktui.adapters.metrics.offset_poller import PERIOD_S, STALE_GRACE_S
 from ktui.adapters.metrics.text import (
     CompressedPage,
     MetricFamily,
@@ -127,6 +127,10 @@ class WatchConfig:
     recording: WatchRecorder | None = None
     receiver_loaders: ReceiverLoaders = field(default_factory=dict)
     """The loaders of additional receivers, whose addresses are read while the watcher runs."""
+    interval_s: float = PERIOD_S
+    """The interval between reads of offsets and groups."""
+    is_alone: bool = False
+    """Whether this is the only cluster that the process watches."""
 
 
 @method_aliases(beat="tick")
@@ -183,7 +187,13 @@ class ClusterWatcher:
 
     async def _run_companion_tasks(self, cluster: LiveCluster) -> None:
         """Run the metrics exporter, group activity tracking and the optional recording for a connected cluster."""
-        self._exporter = MetricsExporter(cluster, self.orders.name, each_partition=self.orders.each_partition)
+        self._exporter = MetricsExporter(
+            cluster,
+            self.orders.name,
+            each_partition=self.orders.each_partition,
+            interval_s=self.orders.interval_s,
+            is_alone=self.orders.is_alone,
+        )
         cluster.groups.remember(self._active_groups.groups)
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._active_groups.run(lambda: cluster.pictures.picture))

@@ -301,3 +301,32 @@ async def test_members_of_streams_groups_hold_no_partition_that_their_topic_lack
     seen = (await read_groups(link, [listed], snapshot_of({}).topics))["g"].seen
     assert seen is not None
     assert seen.members[0].assigned == {TOPIC: (0, 1, 2), "unseen": (0, 1, 2, 3, 4)}
+
+
+async def test_a_cycle_sends_each_leader_one_request_for_all_coordinators(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(watch_module, "MAX_HOLD_S", PATIENCE_S)
+    coordinators = [Coordinator(names(3 * number, 3)) for number in range(3)]
+    views: list[GroupsSnapshot] = []
+    async with watching(*coordinators, on_view=views.append) as watch:
+        watch.cycle_s = 1e9
+        watch.set_interest(GroupInterest(has_list=True))
+        await until(lambda: watch.view.is_listed)
+        watch.set_interest(GroupInterest(True, frozenset(names(0, 9))))
+        await until(lambda: bool(views[-1].details))
+    first = next(view for view in views if view.details)
+    assert [(detail.lag, detail.behind_s is None) for detail in first.details.values()] == [(LAG, False)] * 9
+    assert coordinators[0].keys().count(LIST_OFFSETS) == 2  # end and start offsets
+
+
+async def test_a_cycle_is_published_without_a_hung_coordinator(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 10 * PATIENCE_S)
+    healthy, hung = Coordinator(names(0, 3)), Coordinator(names(3, 3))
+    hung.answers[DESCRIBE] = lambda _: None
+    views = [GroupsSnapshot()]
+    async with watching(healthy, hung, on_view=views.append) as watch:
+        watch.cycle_s = 1e9
+        watch.set_interest(GroupInterest(True, frozenset(names(0, 6))))
+        await until(lambda: [detail.lag for detail in views[-1].details.values()] == [LAG] * 3)
+        assert DESCRIBE in hung.keys() and not views[-1].faults  # noqa: SIM118 - not a dict

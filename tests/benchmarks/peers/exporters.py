@@ -97,7 +97,7 @@ def _make_groups(place: Place) -> Lags:
 def _started(tool: Tool, place: Place) -> Iterator[tuple[psutil.Process, int]]:
     port = free_port()
     if tool.name == "ktui":
-        words = ["watch", "--listen", f"{HOST}:{port}", "-b", place.servers]
+        words = ["watch", "--interval", f"{SCRAPE_S:g}s", "--listen", f"{HOST}:{port}", "-b", place.servers]
     else:
         servers = (f"--kafka.server={server}" for server in place.servers.split(","))
         words = [f"--web.listen-address={HOST}:{port}", *servers]

@@ -56,6 +56,15 @@ def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
     "per-topic metrics.",
 )
 @click.option(
+    "--interval",
+    type=Seconds(min=5, max=60),
+    default="5s",
+    show_default=True,
+    metavar="DURATION",
+    help="How often to read offsets and consumer groups. Match your scrape interval to save CPU time. Broker and "
+    "partition failures are detected just as quickly.",
+)
+@click.option(
     "--alert",
     "urls",
     multiple=True,
@@ -107,6 +116,7 @@ def watch(
     test_alert: bool,
     as_json: bool,
     connect: str | None,
+    interval: float = 5.0,
     **given: Any,
 ) -> None:
     """Export Prometheus metrics and send alerts.
@@ -133,7 +143,7 @@ def watch(
         record_keep or RecordingRetention().seconds, record_max_size or RecordingRetention().bytes
     )
     plan = runner.WatchOptions(
-        address, common, each_partition, as_json, Path(record) if record else None, keeping
+        address, common, each_partition, as_json, Path(record) if record else None, keeping, interval
     )
     run_command(lambda: runner.watch(targets, plan))
 

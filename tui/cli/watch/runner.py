@@ -23,6 +23,7 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
+from ktui.adapters.metrics.offset_poller import PERIOD_S
 from ktui.adapters.metrics.server import PATH, MetricsServer
 from ktui.adapters.problems.model import Severity
 from ktui.adapters.recordings.directories.writer import RecordingRetention
@@ -54,6 +55,7 @@ class WatchOptions:
     as_json: bool
     recordings: Path | None
     keeping: RecordingRetention
+    interval_s: float = PERIOD_S
 
 
 def parse_listen_address(text: str) -> Address:
@@ -83,7 +85,7 @@ async def watch(chosen: Sequence[WatchTarget], plan: WatchOptions) -> None:
 
     Raises ConfigError if no cluster has usable settings.
     """
-    watchers = [ClusterWatcher(_watch_config(target, plan)) for target in chosen]
+    watchers = [ClusterWatcher(_watch_config(target, plan, is_alone=len(chosen) == 1)) for target in chosen]
     sys.setswitchinterval(GIL_SWITCH_INTERVAL_S)
     server = MetricsServer(plan.address, {watcher.orders.name: watcher.page for watcher in watchers})
     server.start()
@@ -132,7 +134,7 @@ def _retry_authentication(watchers: Sequence[ClusterWatcher]) -> None:
         watcher.dispatch.reload()
 
 
-def _watch_config(target: WatchTarget, options: WatchOptions) -> WatchConfig:
+def _watch_config(target: WatchTarget, options: WatchOptions, *, is_alone: bool) -> WatchConfig:
     """Build one cluster's watcher configuration from its target and the shared options."""
     return WatchConfig(
         target.name,
@@ -146,6 +148,8 @@ def _watch_config(target: WatchTarget, options: WatchOptions) -> WatchConfig:
         if options.recordings is None
         else WatchRecorder(options.recordings, target.name, options.keeping),
         target.receiver_loaders(),
+        options.interval_s,
+        is_alone,
     )
 
 
