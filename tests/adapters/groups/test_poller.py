@@ -329,4 +329,5 @@ async def test_a_cycle_is_published_without_a_hung_coordinator(monkeypatch: pyte
         watch.cycle_s = 1e9
         watch.set_interest(GroupInterest(True, frozenset(names(0, 6))))
         await until(lambda: [detail.lag for detail in views[-1].details.values()] == [LAG] * 3)
-        assert DESCRIBE in hung.keys() and not views[-1].faults  # noqa: SIM118 - not a dict
+        assert hung.keys().count(DESCRIBE) == 1
+        assert not views[-1].faults
