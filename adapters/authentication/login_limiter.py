@@ -23,6 +23,8 @@ from ktui.aliases import method_aliases
 
 TURN_TIMEOUT_S: Final = 2.0
 """The longest time that a broker which hangs during authentication delays the others."""
+_BURST_GAP_S: Final = 5.0
+"""For this long after a successful login, the ramp resumes at two attempts instead of one."""
 _UNPROVEN_BACKOFF_S: Final = 60.0
 """The extra backoff for a broker that rejects credentials which no broker has accepted yet. Another broker may
 know the user.
@@ -52,6 +54,7 @@ class ClusterLoginLimiter:
     def reset(self) -> None:
         """Clear all backoffs and past results, because the credentials have changed."""
         self._cluster_backoff = LoginBackoff(self._clock)
+        self._accepted_at = -math.inf
         self._broker_backoffs: dict[Address, LoginBackoff] = {}
         self._refused_by: set[Address] = set()
         """The brokers that have rejected the credentials since the last success on any broker."""
@@ -121,12 +124,17 @@ class ClusterLoginLimiter:
             self._attempt_finished.set()
             self._attempt_finished = asyncio.Event()
 
+    @property
+    def _was_just_accepted(self) -> bool:
+        """Whether two attempts may start together. A revoked password costs two rejections in either case."""
+        return not self.is_in_doubt and self._clock() - self._accepted_at < _BURST_GAP_S
+
     async def _wait_for_turn(self) -> None:
         """Wait while more attempts are in flight than have succeeded.
 
         The wait ends after a timeout, provided that the limit on attempts is not used up.
         """
-        while self._in_flight > self._accepted:
+        while self._in_flight > max(self._accepted, int(self._was_just_accepted)):
             try:
                 async with asyncio.timeout(TURN_TIMEOUT_S):
                     await self._attempt_finished.wait()
@@ -156,6 +164,7 @@ class ClusterLoginLimiter:
         self._cluster_backoff.record_success()
         self._refused_by.clear()
         self._accepted_by.add(address)
+        self._accepted_at = self._clock()
 
     def _record_rejection(self, address: Address, refusal: AuthenticationError) -> None:
         """Record a broker's rejection, and extend its own backoff and the cluster-wide one."""

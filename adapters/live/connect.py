@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Generic, TypeVar, cast
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import ClusterSource
 from ktui.adapters.common.errors import ConnectStep, WrongClusterError, ZooKeeperConnectError
@@ -289,7 +290,7 @@ async def _run_source(cluster: LiveCluster[Maker], source: ClusterSource) -> Non
     target = cluster.target
     if source is not cluster.poll and target.bootstrap_servers and not target.expect_cluster_id:
         with suppress(TimeoutError):
-            async with asyncio.timeout(QUICK_TIMEOUT_S):
+            async with network_timeout(QUICK_TIMEOUT_S, cluster.pool.network):
                 await cluster.poll.brokers.first_round.wait()
     await supervise(source, cluster.pictures)
 
@@ -328,7 +329,13 @@ def make_cluster(
     controller_security = target.security_for_controllers()
     controllers = pool
     if controller_security is not None:
-        controllers = BrokerPool((), connector=pool.opener_for(controller_security), identity=pool.identity)
+        controllers = BrokerPool(
+            (),
+            connector=pool.opener_for(controller_security),
+            identity=pool.identity,
+            connect_timeout_s=target.timeout_s,
+            network=pool.network,
+        )
     poll = PollSource(
         target,
         pool,

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, BrokerState, ClusterSnapshot, Mode, ReadFailure
 from ktui.adapters.cluster.problems.brokers import check_cluster_mismatch
 from ktui.adapters.cluster.served_topics import ServedTopics
@@ -86,7 +87,7 @@ class OpenCluster:
         has_timed_out = False
         first_round = asyncio.create_task(self._cluster.poll.first_round())
         try:
-            async with asyncio.timeout(self.target.timeout_s + GRACE_S):
+            async with network_timeout(self.target.timeout_s + GRACE_S, self.pool.network):
                 while not ((first_round.done() or self._has_only_zookeeper()) and self._is_complete()):
                     self._raise_if_failed()
                     await self._wait_for_change(first_round)
@@ -191,7 +192,7 @@ class OpenCluster:
         Without `with_names`, only the brokers are awaited. Raises the same errors as `snapshot`.
         """
         try:
-            async with asyncio.timeout(self.target.timeout_s + GRACE_S):
+            async with network_timeout(self.target.timeout_s + GRACE_S, self.pool.network):
                 while not self._has_basic_metadata(with_names=with_names):
                     self._raise_if_failed()
                     await asyncio.sleep(CHECK_INTERVAL_S)

@@ -11,7 +11,9 @@ from typing import Final
 
 from ktui.adapters.client.connections.endpoint import Endpoint
 from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.network_meter import NetworkMeter
 from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.connections.timeouts import RECHECK_S, network_timeout
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AllAddressesFailedError,
@@ -23,7 +25,7 @@ from ktui.adapters.common.errors import (
 from ktui.aliases import method_aliases
 
 STAGGER_S: Final = 0.2
-"""How long an address may be silent before the next one is tried in parallel."""
+"""How long an address may be silent before the next one is tried in parallel, unless the cluster is distant."""
 _KNOWN_BEFORE_BOOTSTRAP: Final = 2
 
 
@@ -32,8 +34,12 @@ class PreferredEndpoints:
     """The preferred endpoint of each lane: the last one that responded, kept until it fails."""
 
     def __init__(
-        self, known: Callable[[], Sequence[Endpoint]], bootstrap: Callable[[], Sequence[Endpoint]]
+        self,
+        known: Callable[[], Sequence[Endpoint]],
+        bootstrap: Callable[[], Sequence[Endpoint]],
+        network: NetworkMeter | None = None,
     ) -> None:
+        self._network = network or NetworkMeter()
         self._known = known
         self._bootstrap = bootstrap
         self._chosen: dict[Lane, Endpoint] = {}
@@ -48,8 +54,10 @@ class PreferredEndpoints:
 
         Raises ConnectError if the only address fails, or AllAddressesFailedError if several do.
         """
+        if (chosen := self._chosen.get(lane)) is not None:
+            return chosen
         try:
-            async with asyncio.timeout_at(deadline):
+            async with network_timeout(deadline - asyncio.get_running_loop().time(), self._network):
                 await self._locks[lane].acquire()
         except TimeoutError:
             raise NoResponseError("timed out connecting to the brokers") from None
@@ -78,11 +86,20 @@ class PreferredEndpoints:
         candidates = [endpoint for endpoint in self._candidates() if endpoint.address not in excluded]
         if not candidates:
             raise ConnectError("the cluster", ConnectStep.NAME, "no broker address is known")
-        attempts = [
-            partial(_connect, endpoint, lane, deadline, is_urgent=is_urgent) for endpoint in candidates
-        ]
+        loop = asyncio.get_running_loop()
+
+        async def connect(endpoint: Endpoint) -> Endpoint:
+            """Connect once the earlier candidates are overdue. That wait does not count against this one."""
+            earlier = candidates[: min(candidates.index(endpoint), _KNOWN_BEFORE_BOOTSTRAP)]
+            paused_at = loop.time()
+            while any((each := other.supply.attempt(lane)) and each.is_on_schedule for other in earlier):  # noqa: ASYNC110
+                await asyncio.sleep(RECHECK_S)
+            await endpoint.lane(lane).connect(deadline + loop.time() - paused_at, is_urgent=is_urgent)
+            return endpoint
+
+        attempts = [partial(connect, endpoint) for endpoint in candidates]
         try:
-            return await first_success(
+            winner = await first_success(
                 attempts, (ConnectError, NoResponseError), stagger_s=STAGGER_S, discard=lambda _: None
             )
         except ExceptionGroup as group:
@@ -90,6 +107,10 @@ class PreferredEndpoints:
             for candidate in candidates:
                 candidate.failed_at = now
             raise _combine_errors(candidates, group.exceptions) from None
+        for candidate in candidates:
+            if candidate is not winner and (attempt := candidate.supply.attempt(lane)) is not None:
+                attempt.cancel_if_unused()
+        return winner
 
     def _candidates(self) -> list[Endpoint]:
         """Return the endpoints in the order to try: two known brokers, the bootstrap servers, then the rest."""
@@ -106,12 +127,6 @@ class PreferredEndpoints:
 def _preference_key(endpoint: Endpoint) -> tuple[bool, float]:
     """Return a sort key that puts connected endpoints first, then those that failed longest ago."""
     return not endpoint.is_connected, endpoint.failed_at
-
-
-async def _connect(endpoint: Endpoint, lane: Lane, deadline: float, *, is_urgent: bool) -> Endpoint:
-    """Connect the endpoint's lane and return the endpoint."""
-    await endpoint.lane(lane).connect(deadline, is_urgent=is_urgent)
-    return endpoint
 
 
 def _combine_errors(candidates: Sequence[Endpoint], errors: Sequence[Exception]) -> Exception:

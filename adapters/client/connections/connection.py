@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -27,7 +27,7 @@ from ktui.adapters.authentication.tls import create_ssl_context
 from ktui.adapters.authentication.tls_reloader import TlsReloader
 from ktui.adapters.authentication.token_source import create_token_source
 from ktui.adapters.client.connections import response_times as timing
-from ktui.adapters.client.connections.dial import DialProgress
+from ktui.adapters.client.connections.dial import CURRENT_DIAL, DialProgress
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.connections.reasons import (
@@ -161,7 +161,11 @@ class ConnectionOpener:
         self._controller_logins.retry_now()
 
     async def open(self, address: Address, *, timeout_s: float, is_broker: bool = True) -> Connection:
-        """Connect, negotiate TLS and API versions, and authenticate. Raises ConnectError with the failed step."""
+        """Connect, negotiate TLS and API versions, and authenticate. Raises ConnectError with the failed step.
+
+        The handshakes and the login each get `timeout_s`. The wait for a turn to log in is not counted.
+        """
+        CURRENT_DIAL.get(DialProgress()).waiting_since = None
         logins = self.logins if is_broker else self._controller_logins
         await self._tls_reloader.reload_if_due(self.security, timeout_s)
         if logins.is_in_doubt or self.logins.is_in_doubt:
@@ -189,14 +193,23 @@ class ConnectionOpener:
     async def _open(self, address: Address, logins: ClusterLoginLimiter, *, timeout_s: float) -> Connection:
         """Make one attempt to connect and authenticate with the current credentials. Raises ConnectError."""
         self.renew_certificate()
-        progress = DialProgress()
+        loop, progress = asyncio.get_running_loop(), CURRENT_DIAL.get(DialProgress())
+        started_at = progress.waiting_since = loop.time()
+        progress.describe_timeout = self.openings.timeout_error
+
+        def start_login() -> None:
+            progress.has_started_login = True
+            limit.reschedule(loop.time() + timeout_s)
+
         transport: Transport | None = None
         try:
             async with asyncio.timeout(timeout_s) as limit:
                 transport = await self._connect_transport(address, progress, timeout_s)
+                progress.handshake_s = loop.time() - started_at
                 if self.security.protocol.has_sasl:
-                    progress.step = ConnectStep.SASL
-                    await self._authenticate(address, transport, logins)
+                    progress.step, progress.waiting_since = ConnectStep.SASL, None
+                    limit.reschedule(None)
+                    await self._authenticate(address, transport, logins, start_login)
                 transport.allow_large_responses()
         except BaseException as error:
             if transport is not None:
@@ -215,15 +228,17 @@ class ConnectionOpener:
             raise
         if transport.certificate is not None:
             self.certificates[address] = transport.certificate
+        progress.step, progress.waiting_since = ConnectStep.PROTOCOL, loop.time()
         return Connection(address, transport)
 
     async def _authenticate(
-        self, address: Address, transport: Transport, logins: ClusterLoginLimiter
+        self, address: Address, transport: Transport, logins: ClusterLoginLimiter, on_turn: Callable[[], None]
     ) -> None:
         """Perform SASL authentication, and record the outcome in `logins`."""
 
         async def log_in() -> None:
             """Authenticate the transport, converting low-level errors to ConnectError."""
+            on_turn()
             try:
                 await transport.authenticate()
             except TRANSPORT_ERRORS as error:
@@ -305,7 +320,7 @@ class ConnectionOpener:
 
 @method_aliases(closed="wait_closed")
 class Connection:
-    """An authenticated connection that serves one request at a time. It is a typed wrapper around `Transport`."""
+    """An authenticated connection, whose responses arrive in the order of the requests. It wraps `Transport`."""
 
     def __init__(self, address: Address, transport: Transport) -> None:
         self.address = address
@@ -315,6 +330,12 @@ class Connection:
         """The loop time after which the SASL session is about to expire (KIP-368), or None if it never does."""
         self.accepts_changes = True
         """False for a controller whose cluster id could not be verified."""
+        self._opened_at = self.responded_at = time.monotonic()
+        """The time at which the last response was complete."""
+        self.round_trip_s: float | None = None
+        """The time from the last request to the first bytes of its response."""
+        self.muted_until = 0.0
+        """The loop time until which a quota keeps the broker from reading this connection."""
 
     def require_changes(self) -> None:
         """Close the connection and raise ConnectError if no change may be sent over it."""
@@ -326,6 +347,26 @@ class Connection:
     @property
     def is_open(self) -> bool:
         return bool(self._transport.connected())
+
+    @property
+    def is_usable(self) -> bool:
+        """Whether the connection is open and its SASL session is not about to expire."""
+        return self.is_open and (self.renew_at is None or time.monotonic() <= self.renew_at)
+
+    def expires_soon(self, setup_s: float) -> bool:
+        """Return whether it is time to open a successor, which takes `setup_s`."""
+        if self.renew_at is None:
+            return False
+        return self.renew_at - time.monotonic() < min(3 * setup_s, (self.renew_at - self._opened_at) / 2)
+
+    @property
+    def partial_bytes(self) -> int:
+        """The number of bytes that have arrived of an incomplete response."""
+        return self._transport.frames.partial_bytes
+
+    def heard_at(self) -> float:
+        """Return the time at which bytes last arrived."""
+        return self._transport.frames.heard_at()
 
     async def exchange(self, request: RawRequest) -> bytes:
         """Send a request and wait for the response without a timeout.
@@ -343,6 +384,7 @@ class Connection:
             if not isinstance(cause, OSError | EOFError):
                 raise ProtocolError(f"{self.address}: malformed response") from None
             raise ConnectionLostError(f"{self.address}: {self._transport.closing_reason(cause)}") from None
+        self.responded_at, self.round_trip_s = time.monotonic(), max(self._transport.came_at - sent_at, 0.0)
         timing.record_timing(sent_at, self._transport.came_at)
         return response
 

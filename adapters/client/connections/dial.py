@@ -5,13 +5,16 @@ from __future__ import annotations
 import asyncio
 import errno
 import socket
+from collections.abc import Callable
+from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.connections.resolve import ResolvedAddresses, SockAddr
-from ktui.adapters.common.errors import ConnectStep
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind
 from ktui.adapters.tunnels.sockets import enable_keepalive
 
 _STAGGER_S: Final = 0.25
@@ -25,6 +28,24 @@ class DialProgress:
     """The step that a connection attempt has reached, for the error message if it times out."""
 
     step: ConnectStep = ConnectStep.NAME
+    waiting_since: float | None = None
+    """The loop time since which the node owes a quick response. None while credentials are loaded or checked."""
+    has_started_login: bool = False
+    handshake_s: float = 0.0
+    """The time that TCP, TLS and ApiVersions took."""
+    describe_timeout: Callable[[Address, ConnectStep, float], ConnectError] | None = None
+
+    def timeout_error(self, address: Address, timeout_s: float) -> ConnectError:
+        """Return the error for a caller that stops waiting at the current step."""
+        if self.describe_timeout is not None:
+            return self.describe_timeout(address, self.step, timeout_s)
+        return ConnectError(
+            str(address), self.step, f"no response within {timeout_s:.3g} s", kind=FailureKind.TIMEOUT
+        )
+
+
+CURRENT_DIAL: Final[ContextVar[DialProgress]] = ContextVar("CURRENT_DIAL")
+"""The progress of the attempt that the current task runs, for callers in other tasks that wait for it."""
 
 
 async def dial(found: ResolvedAddresses, progress: DialProgress) -> socket.socket:

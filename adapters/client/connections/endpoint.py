@@ -10,6 +10,7 @@ from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.lane_connection import LaneConnection, LaneTraffic, OpenConnection
+from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy
 from ktui.adapters.common.addresses import Address
 
 
@@ -24,6 +25,7 @@ class Endpoint:
         traffic: Mapping[Lane, LaneTraffic],
         idle_s: float,
         guard: BlockingGuard | None = None,
+        policy: ConnectPolicy | None = None,
     ) -> None:
         self.address = address
         self.back_off = Backoff(time.monotonic)
@@ -34,6 +36,9 @@ class Endpoint:
         self._traffic = traffic
         self._idle_s = idle_s
         self._guard = guard
+        self.supply = ConnectionSupply(
+            address, self._open_and_mark_reached, self.back_off, policy or ConnectPolicy(), idle_s
+        )
         self._lanes: dict[Lane, LaneConnection] = {}
 
     def lane(self, lane: Lane) -> LaneConnection:
@@ -48,6 +53,7 @@ class Endpoint:
                 traffic=traffic,
                 idle_s=self._idle_s,
                 guard=self._guard,
+                supply=self.supply,
             )
         return self._lanes[lane]
 

@@ -7,8 +7,10 @@ is five times the work, mostly to allocate and free memory.
 from __future__ import annotations
 
 import asyncio
+import fcntl
 import socket
 import sys
+import termios
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
@@ -101,6 +103,8 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
         """The number of bytes received into the buffer."""
         self._came_at = 0.0
         """The time at which the first of those bytes arrived."""
+        self._heard_at = 0.0
+        self._unread = 0
         self._has_stray_bytes = False
         self._low_water: ReceiveLowWaterMark | None = None
         self._made: asyncio.BaseTransport | None = None
@@ -115,6 +119,17 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
         if self._made is not None:
             cast("asyncio.Transport", self._made).abort()
 
+    @property
+    def partial_bytes(self) -> int:
+        """The number of bytes that are known to have arrived of an incomplete frame."""
+        return self._received + self._unread
+
+    def heard_at(self) -> float:
+        """Return the time at which bytes were last seen, including those that wait below the low-water mark."""
+        if self._low_water is not None and (unread := self._low_water.unread_bytes()) > self._unread:
+            self._heard_at, self._unread = monotonic(), unread
+        return self._heard_at
+
     def get_buffer(self, sizehint: int) -> memoryview:
         """Return the free part of the receive buffer, growing it first if the current frame needs more."""
         if len(self._buffer) < self._needed:
@@ -127,8 +142,9 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
     def buffer_updated(self, nbytes: int) -> None:
         """Account for newly received bytes, and deliver any frames that are now complete."""
         self._free.release()  # The frame's receiver may need to resize the buffer.
+        self._heard_at, self._unread = monotonic(), 0
         if not self._received:
-            self._came_at = monotonic()
+            self._came_at = self._heard_at
         self._received += nbytes
         self._deliver_frames()
         if self._low_water is not None:
@@ -239,6 +255,13 @@ class ReceiveLowWaterMark:
             if wanted != self._current:
                 self._set(wanted)
                 self._current = wanted
+
+    def unread_bytes(self) -> int:
+        """Return the number of bytes that the mark holds back in the socket."""
+        if self._current > 1:
+            with suppress(OSError, ValueError):  # The socket may be closed.
+                return int.from_bytes(fcntl.ioctl(self._socket, termios.FIONREAD, bytes(4)), sys.byteorder)
+        return 0
 
     def _set(self, count: int) -> None:
         """Set SO_RCVLOWAT on the socket."""

@@ -1,25 +1,27 @@
-"""The connection of one lane to one address. It opens on demand and serves one request at a time."""
+"""The connection of one lane to one address. It queues requests, and times each from when it is sent."""
 
 from __future__ import annotations
 
 import asyncio
-import logging
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
-from contextlib import asynccontextmanager
+from collections.abc import AsyncIterator, Iterator, Mapping
+from contextlib import asynccontextmanager, contextmanager, nullcontext
 from dataclasses import dataclass
 from functools import partial
+from math import inf
 from typing import Final
 
 from ktui.adapters.client.connections.backoff import Backoff
+from ktui.adapters.client.connections.blocking.classify import may_block
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard, Permit
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.muting import throttle_s, wait_until_unmuted
 from ktui.adapters.client.connections.request_frames import RawRequest
-from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy, OpenConnection
+from ktui.adapters.client.connections.timeouts import ResponseDeadline, bind_timeouts, sliding_timeout
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
-    ConnectError,
     ConnectionLostError,
     NoResponseError,
     NotSupportedError,
@@ -28,12 +30,14 @@ from ktui.adapters.common.errors import (
 )
 from ktui.frozen import frozen
 
-OpenConnection = Callable[[Address, float], Awaitable[Connection]]
+__all__ = ["LaneConnection", "LaneRequest", "LaneTraffic", "OpenConnection"]
 
-log = logging.getLogger(__name__)
-
-_MIN_ATTEMPT_S: Final = 0.2
-"""A connection attempt that had less time than this says nothing about the node."""
+_QUICK_LANES: Final = frozenset({Lane.READ, Lane.OFFSETS})
+"""The lanes that a node serves from memory, so that they measure its round-trip time and its silence."""
+_PIPELINED_LANES: Final = _QUICK_LANES | {Lane.GROUPS}
+_STREAMING_LANES: Final = frozenset({Lane.TAIL, Lane.LOG, Lane.PRODUCE})
+"""The lanes that never hand over their connection. Their callers track whether a quota has muted it."""
+_MAX_IN_FLIGHT: Final = 16
 
 _ABANDONED_TIMEOUT_S: Final = 600.0
 """How long to keep waiting for a response whose caller has given up."""
@@ -64,10 +68,20 @@ class LaneRequest:
     body: bytes
     is_flexible: bool
     deadline: float
-    """The deadline, in event loop time."""
+    """The deadline in event loop time, if the node stays silent."""
     is_urgent: bool = False
     has_alternatives: bool = False
     """Whether the caller can turn to another broker if the request is withheld from this one."""
+    timeout_s: float | None = None
+    """How long the node may be silent after the request is sent. By default, the time left until `deadline`."""
+
+
+class _SilenceError(Exception):
+    """The request timed out, so it is not sent again."""
+
+
+class _StaleConnectionError(Exception):
+    """A read failed on a connection that the node may have closed while it was idle."""
 
 
 class LaneConnection:
@@ -83,11 +97,13 @@ class LaneConnection:
         traffic: LaneTraffic,
         idle_s: float,
         guard: BlockingGuard | None = None,
+        supply: ConnectionSupply | None = None,
     ) -> None:
         self._address = address
         self._lane = lane
-        self._open = open_
-        self._back_off = back_off
+        self._supply = supply or ConnectionSupply(address, open_, back_off, ConnectPolicy(), idle_s)
+        self._network = self._supply.policy.network
+        self._node = self._network.node(address)
         self._traffic = traffic
         self._idle_s = idle_s
         self._guard = guard or BlockingGuard()
@@ -95,24 +111,27 @@ class LaneConnection:
         self._connection: Connection | None = None
         self._bulk_request: asyncio.Future[bytes] | None = None
         """The most recent bulk request."""
-        self._muted_until = 0.0
-        """Loop time until which the broker reads nothing from this connection."""
+        self._callers = 0
+        self._request_ended = asyncio.Event()
+        self._heard_at = -inf
+        """The time of the lane's last response or new connection."""
         self._last_used = 0.0
         self._idle_timer: asyncio.TimerHandle | None = None
 
     @property
     def is_connected(self) -> bool:
-        connection = self._connection
-        return connection is not None and connection.is_open and not _needs_renewal(connection)
+        return self._connection is not None and self._connection.is_usable
 
     async def connect(self, deadline: float, *, is_urgent: bool = False) -> Mapping[int, VersionRange]:
         """Return a live connection's API versions. Raises ConnectError, or NoResponseError if the lane is busy."""
         if self.is_connected and not self._has_abandoned_request and self._connection is not None:
             return self._connection.versions
-        if not self._lock.locked() and not self.is_connected:
-            self._check_backoff(is_urgent=is_urgent)
-        async with self._lock_lane(deadline):
-            return (await self._ensure_connected(deadline, is_urgent=is_urgent)).versions
+        if not self._has_abandoned_request and (versions := self._supply.shared_versions()) is not None:
+            return versions
+        timeout_s = deadline - asyncio.get_running_loop().time()
+        with self._in_use():
+            async with self._lock_lane(deadline, timeout_s):
+                return (await self._ensure_connected(deadline, timeout_s, is_urgent=is_urgent)).versions
 
     @property
     def _has_abandoned_request(self) -> bool:
@@ -124,37 +143,88 @@ class LaneConnection:
 
         A read is retried once if a previously open connection turns out to be closed.
         """
-        async with self._lock_lane(call.deadline):
-            was_open = self.is_connected
+        timeout_s = call.timeout_s or call.deadline - asyncio.get_running_loop().time()
+        request = RawRequest(
+            call.api_key,
+            call.version,
+            call.body,
+            is_flexible=call.is_flexible,
+            takes_memory=self._lane in (Lane.TAIL, Lane.LOG),
+        )
+        with self._in_use():
             try:
-                return await self._exchange(call)
-            except ConnectionLostError:
-                is_late = asyncio.get_running_loop().time() >= call.deadline
-                if is_late or not was_open or self._lane.carries_changes:
-                    raise
-            return await self._exchange(call)
+                return await self._take_turn(
+                    call, request, timeout_s, may_resend=not self._lane.carries_changes
+                )
+            except _StaleConnectionError:
+                return await self._take_turn(call, request, timeout_s, may_resend=False)
 
     def close(self) -> list[Connection]:
         """Close the connection immediately, and return it in a list that is empty if none was open."""
+        self._supply.close(self._lane)
         connection = self._detach()
         if connection is None:
             return []
         connection.abort()
         return [connection]
 
+    def _retire(self, connection: Connection) -> None:
+        """Send nothing more over a connection, and close it unless a pipelined request still waits on it."""
+        if connection is self._connection:
+            self._detach()
+        if connection not in self._node.awaited:
+            connection.abort()
+
+    def _hand_over(self) -> Connection | None:
+        """Give up the connection for another lane, or return None if it is not idle."""
+        if self._connection is None or self._callers or self._has_abandoned_request or not self.is_connected:
+            return None
+        return None if self._connection.muted_until > asyncio.get_running_loop().time() else self._detach()
+
     def _detach(self) -> Connection | None:
         """Stop using the connection, and return it without closing it."""
         connection, self._connection = self._connection, None
+        self._supply.offered.pop(self._lane, None)
         if self._idle_timer is not None:
             self._idle_timer.cancel()
             self._idle_timer = None
         return connection
 
-    @asynccontextmanager
-    async def _lock_lane(self, deadline: float) -> AsyncIterator[None]:
-        """Hold the lane's lock for the block. Raises NoResponseError if it is not free by the deadline."""
+    @contextmanager
+    def _in_use(self) -> Iterator[None]:
+        """Keep the connection from being closed as idle or handed over during the block."""
+        bind_timeouts(self._network)
+        self._callers += 1
         try:
-            async with asyncio.timeout_at(deadline):
+            yield
+        finally:
+            self._callers -= 1
+            self._last_used = asyncio.get_running_loop().time()
+            if not self._callers and self._lane in self._supply.offered:
+                self._supply.notify()
+
+    def _extended(self, deadline: float, timeout_s: float) -> float:
+        """Return a waiting caller's deadline, which moves while the node responds to earlier requests."""
+        heard_at = self._heard_at if self._connection is None else self._connection.heard_at()
+        return max(deadline, max(heard_at, self._heard_at) + timeout_s)
+
+    def _queue_deadline(self, deadline: float, timeout_s: float) -> float:
+        """Return the time at which a caller stops waiting for its turn."""
+        deadline = self._extended(deadline, timeout_s)
+        if self._connection is None and (attempt := self._supply.attempt(self._lane)) is not None:
+            return attempt.deadline(deadline, timeout_s)
+        return deadline + self._network.allowance_s(self._address)
+
+    @asynccontextmanager
+    async def _lock_lane(self, deadline: float, timeout_s: float) -> AsyncIterator[None]:
+        """Hold the lane's lock for the block. Raises NoResponseError if the requests ahead make no progress."""
+        is_alone = self._callers == 1
+        try:
+            async with (
+                nullcontext()
+                if is_alone
+                else sliding_timeout(partial(self._queue_deadline, deadline, timeout_s))
+            ):
                 await self._lock.acquire()
         except TimeoutError:
             raise NoResponseError(f"{self._address}: still busy with an earlier request") from None
@@ -163,50 +233,97 @@ class LaneConnection:
         finally:
             self._lock.release()
 
-    async def _exchange(self, call: LaneRequest) -> bytes:
-        """Connect if necessary, send the request once, and return the response body. The caller holds the lock."""
-        connection = await self._ensure_connected(call.deadline, is_urgent=call.is_urgent)
-        _check_version(connection, call)
-        started = asyncio.get_running_loop().time()
-        if started < self._muted_until:
-            raise ThrottledError(self._muted_until - started)  # It would time out, and hide the reason.
-        request = RawRequest(
-            call.api_key,
-            call.version,
-            call.body,
-            is_flexible=call.is_flexible,
-            takes_memory=self._lane in (Lane.TAIL, Lane.LOG),
+    async def _take_turn(
+        self, call: LaneRequest, request: RawRequest, timeout_s: float, *, may_resend: bool
+    ) -> bytes:
+        """Wait for the lane, connect if necessary, and send the request once."""
+        loop, was_open = asyncio.get_running_loop(), False
+        try:
+            async with self._lock_lane(call.deadline, timeout_s):
+                turn_at = loop.time()
+                connection = await self._ready_connection(call, request, timeout_s)
+                was_open = connection.responded_at <= turn_at
+                if not self._may_pipeline(connection, request):
+                    return await self._exchange(connection, call, request, timeout_s)
+            return await self._exchange(connection, call, request, timeout_s)
+        except _SilenceError as silence:
+            raise ConnectionLostError(str(silence)) from None
+        except ConnectionLostError:
+            if may_resend and was_open and loop.time() < self._extended(call.deadline, timeout_s):
+                raise _StaleConnectionError from None
+            raise
+
+    def _may_pipeline(self, connection: Connection, request: RawRequest) -> bool:
+        """Return whether the request may be in flight together with others.
+
+        The guard needs a connection to itself, because another request's timeout must not cost it a late response.
+        """
+        return (
+            self._supply.policy.shares_connections
+            and self._lane in _PIPELINED_LANES
+            and not may_block(connection.versions, request)
         )
-        permit = await self._admit(connection, request, call)
+
+    async def _ready_connection(self, call: LaneRequest, request: RawRequest, timeout_s: float) -> Connection:
+        """Return a connection that can take the request now. The caller holds the lock."""
+        deadline = call.deadline
+        if self._connection is not None and self.is_connected:
+            deadline = max(deadline, self._connection.muted_until + timeout_s)
+            await wait_until_unmuted(self._connection, self._lane, timeout_s)
+        while True:
+            connection = await self._ensure_connected(deadline, timeout_s, is_urgent=call.is_urgent)
+            _check_version(connection, call)
+            limit = _MAX_IN_FLIGHT if self._may_pipeline(connection, request) else 1
+            if self._node.awaited.count(connection) < limit:
+                return connection
+            self._request_ended.clear()
+            await self._request_ended.wait()
+
+    async def _exchange(
+        self, connection: Connection, call: LaneRequest, request: RawRequest, timeout_s: float
+    ) -> bytes:
+        """Send the request and return the response body. A connection that still owes a response is not reused."""
+        permit = await self._admit(connection, request, call, timeout_s)
+        deadline = ResponseDeadline(connection, self._network, timeout_s, len(call.body))
+        self._node.awaited.append(connection)
         has_response = False
         try:
-            async with asyncio.timeout_at(call.deadline):
+            async with sliding_timeout(deadline):
                 response = await self._send_and_receive(connection, request, permit)
             has_response = True
         except TimeoutError:
-            waited = asyncio.get_running_loop().time() - started
-            raise ConnectionLostError(f"{self._address}: no response within {waited:.3g} s") from None
+            if self._lane in _QUICK_LANES and permit is None:
+                self._node.record_timeout(timeout_s)
+            raise _SilenceError(f"{self._address}: {deadline.reason}") from None
         finally:
-            self._last_used = asyncio.get_running_loop().time()
-            if not has_response and not self._has_abandoned_request:
-                self.close()
-        if self._lane is Lane.FETCH:  # A Fetch response begins with its throttle time.
-            self._muted_until = self._last_used + int.from_bytes(response[:4], signed=True) / 1000
+            self._node.awaited.remove(connection)
+            self._request_ended.set()
+            is_current = connection is self._connection
+            continues = self._has_abandoned_request if is_current else permit is not None
+            if not (has_response and is_current) and not continues:
+                self._retire(connection)
+        self._heard_at = connection.responded_at
+        self._node.record_response(connection.round_trip_s if self._lane in _QUICK_LANES else None)
+        if self._lane in (Lane.FETCH, Lane.ADMIN):
+            connection.muted_until = self._heard_at + throttle_s(request, response)
         self._traffic.requests += 1
         self._traffic.bytes_sent += len(call.body) + _REQUEST_FRAME_BYTES
         self._traffic.bytes_received += len(response) + _RESPONSE_FRAME_BYTES
         return response
 
-    async def _admit(self, connection: Connection, request: RawRequest, call: LaneRequest) -> Permit | None:
+    async def _admit(
+        self, connection: Connection, request: RawRequest, call: LaneRequest, timeout_s: float
+    ) -> Permit | None:
         """Return the guard's permit for a request that can block a request handler, and None for any other."""
+        deadline = asyncio.get_running_loop().time() + timeout_s + self._network.allowance_s(self._address)
         try:
             return await self._guard.admit(
-                connection, request, call.deadline, has_alternatives=call.has_alternatives
+                connection, request, deadline, has_alternatives=call.has_alternatives
             )
         except RequestWithheldError:
             raise
         except BaseException as error:
-            self.close()
+            self._retire(connection)
             if self._lane.carries_changes and isinstance(error, ConnectionLostError | ProtocolError):
                 raise NoResponseError(str(error)) from None  # the change itself was not sent
             raise
@@ -236,47 +353,35 @@ class LaneConnection:
             self._bulk_request.add_done_callback(partial(_discard_connection, connection))
             raise
 
-    async def _ensure_connected(self, deadline: float, *, is_urgent: bool) -> Connection:
-        """Return the open connection, or open a new one subject to the reconnect backoff."""
+    async def _ensure_connected(self, deadline: float, timeout_s: float, *, is_urgent: bool) -> Connection:
+        """Return the open connection, or acquire another one. The caller holds the lock."""
+        loop = asyncio.get_running_loop()
         if self._connection is not None and self.is_connected:
             if self._has_abandoned_request:
                 raise NoResponseError(f"{self._address}: still busy with an earlier request")
+            if self._connection.expires_soon(self._network.setup_s):
+                self._supply.prepare(self._lane, timeout_s)
             return self._connection
-        self.close()
-        self._check_backoff(is_urgent=is_urgent)
-        loop = asyncio.get_running_loop()
-        remaining_s = deadline - loop.time()
-        if remaining_s <= 0:
-            raise NoResponseError(f"{self._address}: timed out before a connection could be opened")
-        try:
-            connection = await self._open(self._address, remaining_s)
-        except ConnectError as error:
-            if remaining_s >= _MIN_ATTEMPT_S:
-                self._back_off.record_failure(error)
-            log.info("%s", error)
-            raise
-        log.debug("connected to %s", self._address)
-        self._back_off.reset()
+        deadline = self._extended(deadline, timeout_s)
+        if self._connection is not None:
+            self._retire(self._connection)
+        connection = await self._supply.acquire(self._lane, deadline, is_urgent=is_urgent)
         if self._lane.carries_changes:
             connection.require_changes()
         self._traffic.connections += 1
-        self._connection, self._muted_until = connection, 0.0
-        self._last_used = loop.time()
+        self._connection, self._heard_at, self._bulk_request = connection, loop.time(), None
+        if self._lane not in _STREAMING_LANES:
+            self._supply.offered[self._lane] = connection, self._hand_over
         self._idle_timer = loop.call_later(self._idle_s, self._close_if_idle)
         return connection
-
-    def _check_backoff(self, *, is_urgent: bool) -> None:
-        """Raise the last connection error if the address is in reconnect backoff, unless the request is urgent."""
-        if not is_urgent and (error := self._back_off.active_error()) is not None:
-            raise error.with_traceback(None) from None
 
     def _close_if_idle(self) -> None:
         """Close the connection if it has been idle long enough, and otherwise schedule the next check."""
         loop = asyncio.get_running_loop()
         idle_s = loop.time() - self._last_used
         longest_s = _ABANDONED_TIMEOUT_S if self._has_abandoned_request else self._idle_s
-        if self._lock.locked() or idle_s < longest_s:
-            left = self._idle_s if self._lock.locked() else longest_s - idle_s
+        if self._callers or idle_s < longest_s:
+            left = self._idle_s if self._callers else longest_s - idle_s
             self._idle_timer = loop.call_later(left, self._close_if_idle)
         else:
             self.close()
@@ -287,11 +392,6 @@ def _discard_connection(connection: Connection, request: asyncio.Future[bytes]) 
     connection.abort()
     if not request.cancelled():
         request.exception()
-
-
-def _needs_renewal(connection: Connection) -> bool:
-    """Return whether the connection's SASL session is about to expire."""
-    return connection.renew_at is not None and asyncio.get_running_loop().time() > connection.renew_at
 
 
 def _check_version(connection: Connection, call: LaneRequest) -> None:

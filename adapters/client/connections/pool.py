@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from types import MappingProxyType
 from typing import Final, TypeVar
 from weakref import WeakSet
@@ -13,6 +14,7 @@ from weakref import WeakSet
 from ktui.adapters.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.authentication.security import PLAINTEXT, Security
 from ktui.adapters.client.connections.any_broker import PreferredEndpoints
+from ktui.adapters.client.connections.attempt import ConnectAttempt
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBrokerError
 from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
 from ktui.adapters.client.connections.endpoint import Endpoint
@@ -20,6 +22,8 @@ from ktui.adapters.client.connections.identity import ClusterIdentity
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.lane_connection import LaneRequest, LaneTraffic
 from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.connections.supply import ConnectPolicy
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -56,7 +60,12 @@ class BrokerPool:
         idle_s: float = 60.0,
         connector: ConnectionOpener | None = None,
         identity: ClusterIdentity | None = None,
+        connect_timeout_s: float = 0.0,
+        network: NetworkMeter | None = None,
     ) -> None:
+        """`connect_timeout_s` is the least time for each stage of connecting, even if the caller gives up sooner."""
+        self.network = network or NetworkMeter()
+        self._policy = ConnectPolicy(self.network, connect_timeout_s)
         self.identity = identity
         self._tried: set[Address] = set()
         self._bootstrap = tuple(dict.fromkeys(bootstrap))
@@ -74,12 +83,38 @@ class BrokerPool:
         self.choice = PreferredEndpoints(
             known=lambda: self._endpoints_for(self._known.values()),
             bootstrap=lambda: self._endpoints_for(self._bootstrap),
+            network=self.network,
         )
+
+    @property
+    def shares_connections(self) -> bool:
+        """Whether lanes take over each other's idle connections, and quick reads are pipelined.
+
+        This saves a one-shot command most of its logins. The console's lanes stay isolated.
+        """
+        return self._policy.shares_connections
+
+    @shares_connections.setter
+    def shares_connections(self, value: bool) -> None:
+        self._policy.shares_connections = value
+
+    def round_trip_s(self, node: int | Address) -> float | None:
+        """Return a node's measured round-trip time, or None if it has never responded."""
+        address = self.address_of(node)
+        return None if address is None else self.network.node(address).round_trip_s
+
+    def silence_s(self, node: int | Address) -> float:
+        """Return how long requests to a node have been timing out with no response on any lane, or 0.
+
+        Distance, logins and pauses of this process do not count.
+        """
+        address = self.address_of(node)
+        return 0.0 if address is None else self.network.node(address).silence_s
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> NodeLink:
         """Return a link to an address, or to a broker ID whose address is looked up on each use.
 
-        `timeout_s` limits each call as a whole. `is_urgent` ignores the reconnect backoff.
+        `timeout_s` limits how long the node may be silent. `is_urgent` ignores the reconnect backoff.
         """
         return NodeLink(self, node, lane, timeout_s=timeout_s, is_urgent=is_urgent)
 
@@ -102,22 +137,42 @@ class BrokerPool:
     def sibling(self) -> BrokerPool:
         """Return a new pool for the same cluster and known brokers, with its own connections. The caller closes it."""
         other = BrokerPool(
-            self._bootstrap, idle_s=self._idle_s, connector=self._connector, identity=self.identity
+            self._bootstrap,
+            idle_s=self._idle_s,
+            connector=self._connector,
+            identity=self.identity,
+            connect_timeout_s=self._policy.timeout_s,
+            network=self.network,
         )
+        other.shares_connections = self.shares_connections
+        other._policy.borrow = partial(self._hand_over, other)
         other.learn(self._known)
         other.guard.read_registrations = self.guard.read_registrations
         return other
 
+    def _hand_over(self, sibling: BrokerPool, address: Address) -> Connection | None:
+        """Move an idle connection to a sibling pool, unless the two now accept different clusters."""
+        if address not in self._endpoints or sibling.identity is not self.identity or sibling._is_closed:
+            return None
+        if (connection := self._endpoints[address].supply.take_idle()) is not None:
+            self._opened.discard(connection)
+            sibling._opened.add(connection)
+        return connection
+
     async def verify_addresses(self, *, with_brokers: Iterable[int] = (), timeout_s: float) -> None:
         """Connect to each of these brokers and each other bootstrap address, unless that was tried before.
 
-        The result is in `mismatches`. The connections are separate, so that a silent address blocks no lane.
+        The result is in `mismatches`. A silent address does not block the quick lanes.
         """
 
         async def connect(address: Address) -> None:
-            """Open and close a connection to verify its cluster ID, ignoring failures."""
+            """Verify the cluster ID at an address, ignoring failures. A shared connection is kept for later use."""
             with suppress(AdapterError):
-                (await self._open(address, timeout_s)).abort()
+                if self.shares_connections:
+                    await self.link(address, Lane.FORWARD, timeout_s=timeout_s, is_urgent=True).versions()
+                else:
+                    await self._probe(address, timeout_s)
+            self._tried.add(address)
 
         addresses = {*self._bootstrap} - {*self._known.values()}
         addresses.update(filter(None, map(self.address_of, with_brokers)))
@@ -137,13 +192,27 @@ class BrokerPool:
         """Open a new connection to an address with a mismatch, and clear the mismatch unless it is confirmed."""
         identity = self.identity
         try:
-            (await self._open(address, timeout_s)).abort()
+            await self._probe(address, timeout_s)
         except ClusterMismatchError:
             return
         except AdapterError:
             pass  # Whatever listened there is gone. If it comes back, the next connection detects it.
         if identity is not None:
             identity.mismatches.pop(address, None)
+
+    async def _probe(self, address: Address, timeout_s: float) -> None:
+        """Open and close a connection outside the lanes. `timeout_s` limits the node's silence, but not the login."""
+
+        async def connect() -> Connection:
+            connection = await self._open(address, max(timeout_s, self._policy.timeout_s))
+            connection.abort()
+            return connection
+
+        attempt = ConnectAttempt(address, self.network, connect)
+        try:
+            await attempt.wait(_deadline(timeout_s))
+        finally:
+            attempt.cancel_if_unused()
 
     def switch_cluster(self, identity: ClusterIdentity) -> None:
         """Close all connections, forget the brokers, and accept only this cluster from now on."""
@@ -256,7 +325,12 @@ class BrokerPool:
         """Return the endpoint for an address, creating it if necessary. Meant for the links in this module."""
         if address not in self._endpoints:
             self._endpoints[address] = Endpoint(
-                address, self._open, traffic=self._traffic, idle_s=self._idle_s, guard=self.guard
+                address,
+                self._open,
+                traffic=self._traffic,
+                idle_s=self._idle_s,
+                guard=self.guard,
+                policy=self._policy,
             )
         return self._endpoints[address]
 
@@ -313,7 +387,6 @@ class BrokerPool:
 
     async def _connect_and_verify(self, address: Address, timeout_s: float) -> Connection:
         """Open a connection and verify its cluster ID."""
-        deadline = _deadline(timeout_s)
         is_broker = address in self._bootstrap or address in self._last_addresses.values()
         connection: Connection | None = None
         try:
@@ -321,7 +394,7 @@ class BrokerPool:
             verified = None
             while verified is not (identity := self.identity):  # `switch_cluster` may be called meanwhile
                 assert identity is not None
-                await identity.verify(connection, deadline)
+                await identity.verify(connection, _deadline(timeout_s))
                 verified = identity
         except BaseException as error:
             if connection is not None:
@@ -359,7 +432,15 @@ class NodeLink:
             raise self._pool.explain(failure, self._node) from None
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        call = LaneRequest(api_key, version, body, is_flexible, _deadline(self._timeout_s), self._is_urgent)
+        call = LaneRequest(
+            api_key,
+            version,
+            body,
+            is_flexible,
+            _deadline(self._timeout_s),
+            self._is_urgent,
+            timeout_s=self._timeout_s,
+        )
         try:
             return await self._endpoint().lane(self._lane).request(call)
         except ConnectError as failure:
@@ -398,7 +479,14 @@ class AnyLink:
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         deadline = _deadline(self._timeout_s)
         call = LaneRequest(
-            api_key, version, body, is_flexible, deadline, self._is_urgent, has_alternatives=True
+            api_key,
+            version,
+            body,
+            is_flexible,
+            deadline,
+            self._is_urgent,
+            has_alternatives=True,
+            timeout_s=self._timeout_s,
         )
         try:
             return await self._send_with_failover(

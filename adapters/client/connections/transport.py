@@ -111,7 +111,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         """Take ownership of a connected socket, and perform the TLS handshake and the ApiVersions request."""
         self._closed_fut = self._loop.create_future()
         reader = asyncio.StreamReader(loop=self._loop)
-        protocol = FrameReader(reader, self._closed_fut, self._on_frame, self._may_be_response)
+        protocol = self.frames = FrameReader(reader, self._closed_fut, self._on_frame, self._may_be_response)
         context = self._ssl_context
         name = self._host.rstrip(".")  # certificates omit the trailing dot of a fully qualified name
         progress.step = ConnectStep.TLS if context else ConnectStep.PROTOCOL

@@ -37,4 +37,9 @@ async def read_cluster_id(link: Link) -> str | None:
 def verified_pool(target: ConnectionConfig) -> BrokerPool:
     """Return a pool for the target's brokers that verifies the cluster id of every connection. Raises ConfigError."""
     identity = ClusterIdentity(read_cluster_id, target.expect_cluster_id)
-    return BrokerPool(target.bootstrap_servers, target.security_for_brokers(), identity=identity)
+    return BrokerPool(
+        target.bootstrap_servers,
+        target.security_for_brokers(),
+        identity=identity,
+        connect_timeout_s=target.timeout_s,
+    )

@@ -84,6 +84,7 @@ async def test_the_controller_that_zookeeper_names_is_waited_for() -> None:
         sources=[zookeeper],
         zookeeper=zookeeper,
         poll=poll,
+        pool=BrokerPool(()),
         target=ConnectionConfig(),
         close=nothing,
         last_error=lambda: None,
@@ -124,7 +125,9 @@ async def test_when_time_is_up_what_is_missing_is_named(is_held: bool) -> None:
     polling.last_error = lambda: None  # type: ignore[method-assign]
     polling.state.is_kind_told = True
     target = ConnectionConfig(timeout_s=0.01)
-    cluster: Any = SimpleNamespace(sources=[SlowSettings()], zookeeper=None, poll=polling, target=target)
+    cluster: Any = SimpleNamespace(
+        sources=[SlowSettings()], zookeeper=None, poll=polling, pool=BrokerPool(()), target=target
+    )
     cluster.close, cluster.last_error = _nothing, lambda: None
     opened = opened_by_hand(cluster)
     opened._publisher.is_held = lambda: is_held

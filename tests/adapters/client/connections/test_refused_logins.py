@@ -296,3 +296,17 @@ async def test_a_secret_that_takes_long_to_read_is_waited_for_and_the_old_one_no
         is_told.set()
         assert all(await cluster.want())
         assert len(cluster.refused) == 1
+
+
+@pytest.mark.parametrize("is_shared", [False, True])
+async def test_a_password_that_is_revoked_just_after_a_login_stays_within_the_limit(is_shared: bool) -> None:
+    cluster = Cluster("old", brokers=12)
+    async with cluster.reached_by(login("old")):
+        cluster.pool.shares_connections = is_shared
+        await cluster.pool.link(cluster.nodes[0].address, Lane.READ, timeout_s=5).versions()
+        cluster.password = "new"
+        await cluster.cut()
+        await asyncio.gather(*map(cluster.want, (Lane.READ, Lane.BULK, Lane.GROUPS)))
+        assert 2 <= len(cluster.refused) <= 3
+        await cluster.wait(DAY, step_s=HOUR)
+        assert len(cluster.refused) == 3

@@ -1,0 +1,107 @@
+"""A connection attempt with its own task and time budget. A caller that gives up does not cancel it."""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import logging
+from collections.abc import Awaitable, Callable
+from typing import Final
+
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.dial import CURRENT_DIAL, DialProgress
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.client.connections.timeouts import RECHECK_S, sliding_timeout
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError
+
+log = logging.getLogger(__name__)
+
+MIN_ATTEMPT_S: Final = 0.2
+"""A connection attempt that had less time than this says nothing about the node."""
+_REDIAL_S: Final = 10.0
+"""After this long, TCP retransmits so rarely that a new attempt notices a restored network sooner."""
+
+
+class ConnectAttempt:
+    """One attempt to connect, authenticate and verify, which any number of callers can wait for."""
+
+    def __init__(
+        self, address: Address, network: NetworkMeter, connect: Callable[[], Awaitable[Connection]]
+    ) -> None:
+        self._address = address
+        self._network = network
+        self._loop = asyncio.get_running_loop()
+        self._started_at = self._loop.time()
+        self._waiters = 0
+        self._timeout: ConnectError | None = None
+        self._progress = network.attempts[self] = DialProgress(waiting_since=self._started_at)
+        self._task = self._loop.create_task(self._run(connect), context=contextvars.Context())
+        self._task.add_done_callback(self._finish)
+
+    @property
+    def is_running(self) -> bool:
+        return not (self._task.done() or self._task.cancelling())
+
+    @property
+    def is_logging_in(self) -> bool:
+        return self.is_running and self._progress.waiting_since is None
+
+    @property
+    def is_on_schedule(self) -> bool:
+        """Whether the attempt is no slower than usual, so that trying another node would only add a login."""
+        network, handshake_s = self._network, self._progress.handshake_s
+        usual_s = max(network.setup_s, 2 * handshake_s) if handshake_s else network.handshake_s
+        return self._loop.time() - self._started_at < 2 * usual_s
+
+    @property
+    def is_stale(self) -> bool:
+        """Whether a new attempt has a better chance than this one."""
+        return self._progress.step is ConnectStep.CONNECT and self._loop.time() - self._started_at > _REDIAL_S
+
+    def deadline(self, earliest: float, timeout_s: float) -> float:
+        """Return the time at which a caller stops waiting. A login is limited only by the attempt's own budget."""
+        since = self._progress.waiting_since
+        if since is None:
+            return self._loop.time() + RECHECK_S
+        # The margin lets an attempt whose budget ends at the same time report its own, more specific error.
+        return max(earliest, since + timeout_s) + self._network.connect_allowance_s(self._address) + RECHECK_S
+
+    async def wait(self, deadline: float, unless: asyncio.Future[None] | None = None) -> None:
+        """Wait for the attempt or for `unless`. Raises the attempt's error, or ConnectError if the node is silent."""
+        timeout_s = deadline - self._loop.time()
+        if timeout_s < MIN_ATTEMPT_S and self._timeout is not None and not self.is_logging_in:
+            raise self._timeout.with_traceback(None)
+        self._waiters += 1
+        try:
+            async with sliding_timeout(lambda: self.deadline(deadline, timeout_s)):
+                await asyncio.wait({self._task, unless or self._task}, return_when=asyncio.FIRST_COMPLETED)
+        except TimeoutError:
+            self._network.node(self._address).record_timeout(max(timeout_s, 0.0))
+            self._timeout = self._progress.timeout_error(self._address, max(round(timeout_s, 1), RECHECK_S))
+            raise self._timeout from None
+        finally:
+            self._waiters -= 1
+        if self._task.cancelled():
+            raise NoResponseError(f"{self._address}: the connections were closed")
+        if self._task.done():
+            self._task.result()
+
+    def cancel(self) -> None:
+        self._task.cancel()
+
+    def cancel_if_unused(self) -> None:
+        """Cancel the attempt unless a caller waits for it or the credentials may have been sent."""
+        if not self._waiters and not self._progress.has_started_login:
+            self.cancel()
+
+    async def _run(self, connect: Callable[[], Awaitable[Connection]]) -> None:
+        CURRENT_DIAL.set(self._progress)
+        connection = await connect()
+        self._network.record_connection(connection, self._progress, self._loop.time() - self._started_at)
+        log.debug("connected to %s", self._address)
+
+    def _finish(self, task: asyncio.Task[None]) -> None:
+        del self._network.attempts[self]
+        if not task.cancelled() and (error := task.exception()) is not None:
+            log.info("%s", error)

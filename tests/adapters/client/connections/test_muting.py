@@ -1,0 +1,53 @@
+"""No change is sent over a connection that a quota has muted."""
+
+from __future__ import annotations
+
+import time
+from dataclasses import fields
+
+import pytest
+from kio.index import load_response_schema
+from kio.schema.index import api_key_map, schema_name_map
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.muting import throttle_s
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.lanes import lane_for
+from ktui.adapters.common.errors import RequestError
+from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA
+from tests.adapters.client.connections.test_pool import answering, ask, pool_of
+
+
+@pytest.mark.parametrize("is_shared", [False, True])
+async def test_a_long_throttle_refuses_the_next_change_but_no_read(is_shared: bool) -> None:
+    stub = answering((600_000).to_bytes(4))
+    async with pool_of(stub) as pool:
+        pool.shares_connections = is_shared
+        link = pool.link(stub.address, Lane.ADMIN, timeout_s=5)
+        await ask(link, CREATE_TOPICS)
+        await ask(pool.link(stub.address, Lane.READ, timeout_s=5))
+        with pytest.raises(RequestError, match="controller_mutation_rate") as caught:
+            await ask(link, CREATE_TOPICS)
+        assert caught.value.name == "THROTTLING_QUOTA_EXCEEDED"
+        assert (stub.keys(), stub.connections) == ([CREATE_TOPICS, METADATA], 2)
+
+
+async def test_a_short_throttle_is_waited_out() -> None:
+    stub = answering((200).to_bytes(4))
+    async with pool_of(stub) as pool:
+        link = pool.link(stub.address, Lane.ADMIN, timeout_s=5)
+        muted_until = time.monotonic() + 0.2
+        await ask(link, CREATE_TOPICS)
+        stub.answers[CREATE_TOPICS] = lambda _: b"no" if time.monotonic() < muted_until else b"yes"
+        assert await ask(link, CREATE_TOPICS) == b"yes"
+
+
+def test_the_throttle_time_of_every_change_is_where_its_schema_has_it() -> None:
+    changes = {api for api in ApiKey if lane_for(api) is Lane.ADMIN and api in api_key_map}
+    for api in changes - {ApiKey.FETCH_SNAPSHOT}:
+        for version in schema_name_map[api_key_map[api]]:
+            names = [field.name for field in fields(load_response_schema(api, version))]
+            response = bytes(2 if names[0] == "error_code" else 0) + (7_000).to_bytes(4)
+            expected = 7 if "throttle_time" in names else 0
+            assert throttle_s(RawRequest(api, version, b"", is_flexible=False), response) == expected, api

@@ -1,0 +1,194 @@
+"""Deadlines measure a node's silence: not logins, queues, downloads or ktui's own pauses."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+import pytest
+
+from ktui.adapters.authentication.security import PLAINTEXT, Security
+from ktui.adapters.client.connections import timeouts
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import ConnectError, ConnectionLostError
+from tests.adapters.client.connections.stub import DESCRIBE_QUORUM, METADATA, Asked, Stub, running
+from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE, HANDSHAKE, offers, verdict
+from tests.adapters.client.connections.test_pool import answering, ask, asked_for
+from tests.adapters.client.connections.test_refused_logins import login
+from tests.support.network.slow_link import SlowLink
+from tests.support.patience import PATIENCE_S
+
+SHORT_S = 0.4
+
+
+@asynccontextmanager
+async def behind(link: SlowLink, *stubs: Stub, security: Security = PLAINTEXT) -> AsyncIterator[BrokerPool]:
+    """Yield a pool that reaches the stubs through the link, as brokers 1, 2 and so on."""
+    async with running(*stubs):
+        with link:
+            addresses = parse_addresses(link.route(",".join(str(stub.address) for stub in stubs)), "brokers")
+            pool = BrokerPool(addresses, security, connect_timeout_s=PATIENCE_S)
+            pool.learn(dict(enumerate(addresses, 1)))
+            try:
+                yield pool
+            finally:
+                await pool.close()
+
+
+def with_sasl(lifetime_ms: int = 0) -> Stub:
+    accepted = verdict(lifetime_ms=lifetime_ms)
+    return Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: accepted, METADATA: b"yes"})
+
+
+async def read(pool: BrokerPool, lane: Lane = Lane.READ, timeout_s: float = SHORT_S) -> bytes:
+    return await ask(pool.link(1, lane, timeout_s=timeout_s))
+
+
+async def test_short_deadlines_wait_for_one_slow_login() -> None:
+    link = SlowLink(login_s=3 * SHORT_S)
+    async with behind(link, with_sasl(), security=login("s3cret")) as pool:
+        async with network_timeout(2 * SHORT_S):
+            assert await asyncio.gather(read(pool), read(pool)) == [b"yes"] * 2
+        assert (link.counts()["SaslHandshake"], pool.silence_s(1)) == (1, 0)
+
+
+async def test_a_cancelled_caller_leaves_its_login_to_the_next() -> None:
+    stub = with_sasl()
+    async with behind(SlowLink(login_s=0.2), stub, security=login("s3cret")) as pool:
+        first = asyncio.create_task(read(pool, timeout_s=PATIENCE_S))
+        await asked_for(stub, AUTHENTICATE)
+        first.cancel()
+        assert await read(pool, timeout_s=PATIENCE_S) == b"yes"
+        assert stub.connections == 1
+
+
+async def test_a_slow_handshake_continues_and_its_timeout_is_not_replayed() -> None:
+    link = SlowLink(rtt_s=SHORT_S)
+    async with behind(link, answering()) as pool:
+        with pytest.raises(ConnectError) as caught:
+            await read(pool, timeout_s=0.05)
+        assert caught.value.is_silent
+        assert await read(pool, timeout_s=PATIENCE_S) == b"yes"
+        assert (pool.round_trip_s(1) or 0) >= SHORT_S
+        assert await read(pool, timeout_s=0.05) == b"yes"
+        assert link.counts()["TCP"] == 1
+
+
+async def test_waiting_in_a_moving_queue_is_not_silence() -> None:
+    link = SlowLink(rtt_s=0.03)
+    async with behind(link, answering()) as pool:
+        assert set(await asyncio.gather(*(read(pool) for _ in range(30)))) == {b"yes"}
+        assert link.counts()["TCP"] == 1
+
+
+@pytest.mark.parametrize("size", [60_000, 600_000], ids=["small", "below-the-low-water-mark"])
+async def test_a_response_that_is_still_arriving_is_kept(size: int) -> None:
+    async with behind(SlowLink(mbit=size * 8e-6 / (3 * SHORT_S)), answering(bytes(size))) as pool:
+        async with network_timeout(2 * SHORT_S):
+            response = await read(pool)
+        assert len(response) == size
+
+
+async def test_a_trickle_ends_at_the_overall_bound(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(timeouts, "_MAX_STRETCH", 2)
+    monkeypatch.setattr(timeouts, "_MAX_TRANSFER_S", 0.1)
+    async with behind(SlowLink(mbit=1), answering(bytes(3_000_000))) as pool:
+        with pytest.raises(ConnectionLostError, match="too slowly"):
+            await read(pool)
+
+
+async def test_silence_grows_with_timeouts_and_ends_with_a_response() -> None:
+    link = SlowLink()
+    async with behind(link, answering()) as pool:
+        await read(pool, timeout_s=PATIENCE_S)
+        with link.dropped():
+            with pytest.raises(ConnectionLostError):
+                await read(pool)
+            assert pool.silence_s(1) == SHORT_S
+            with pytest.raises(ConnectError):
+                await read(pool)
+            assert pool.silence_s(1) > SHORT_S
+            with pytest.raises(TimeoutError):
+                async with network_timeout(0.1):
+                    await read(pool, timeout_s=PATIENCE_S)
+        await ask(pool.link(1, Lane.BULK, timeout_s=PATIENCE_S, is_urgent=True))
+        assert pool.silence_s(1) == 0
+
+
+async def test_a_pause_of_this_process_is_not_silence() -> None:
+    def after_a_pause(_: Asked) -> bytes:
+        time.sleep(SHORT_S + 0.7)
+        return b"yes"
+
+    async with behind(SlowLink(rtt_s=0.01), Stub(answers={METADATA: after_a_pause})) as pool:
+        assert await read(pool) == b"yes"
+
+
+async def test_the_next_session_is_opened_while_the_old_one_serves() -> None:
+    stub = with_sasl(lifetime_ms=1_500)
+    async with behind(SlowLink(0.01, login_s=0.3), stub, security=login("s3cret")) as pool:
+        async with asyncio.timeout(PATIENCE_S):
+            while not any(each.connection == 2 and each.api_key == METADATA for each in stub.asked):
+                await read(pool, timeout_s=PATIENCE_S)
+        order = [each.connection for each in stub.asked]
+        assert 1 in order[order.index(2) :]
+
+
+async def test_a_distant_broker_that_is_on_schedule_is_not_raced() -> None:
+    link = SlowLink(rtt_s=0.1)
+    async with behind(link, with_sasl(), with_sasl(), security=login("s3cret")) as pool:
+        await read(pool, timeout_s=PATIENCE_S)
+        await ask(pool.bootstrap_link(Lane.BULK, timeout_s=PATIENCE_S))
+        assert link.counts()["TCP"] == 2
+
+
+async def test_shared_lanes_and_sibling_pools_use_one_connection() -> None:
+    link = SlowLink(rtt_s=0.1)
+    async with behind(link, answering()) as pool:
+        pool.shares_connections = True
+        await asyncio.gather(read(pool, Lane.READ, PATIENCE_S), read(pool, Lane.BULK, PATIENCE_S))
+        await read(pool, Lane.ADMIN, PATIENCE_S)
+        sibling = pool.sibling()
+        await read(sibling, Lane.TAIL, PATIENCE_S)
+        await sibling.close()
+        assert link.counts() == {"TCP": 1, "ApiVersions": 1, "Metadata": 4}
+
+
+async def test_a_held_request_does_not_block_the_lane_whose_connection_it_took() -> None:
+    stub = answering()
+    async with behind(SlowLink(), stub) as pool:
+        pool.shares_connections = True
+        await read(pool, timeout_s=PATIENCE_S)
+        forward = pool.link(1, Lane.FORWARD, timeout_s=PATIENCE_S)
+        held = asyncio.create_task(forward.request(DESCRIBE_QUORUM, 0, b"", is_flexible=True))
+        await asked_for(stub, DESCRIBE_QUORUM)
+        assert await read(pool, timeout_s=PATIENCE_S) == b"yes"
+        assert (stub.connections, held.done()) == (2, False)
+        held.cancel()
+
+
+async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -> None:
+    link, stub = SlowLink(rtt_s=0.3), Stub(answers={METADATA: lambda each: each.tail[-1:]})
+    async with behind(link, stub) as pool:
+        pool.shares_connections = True
+        node = pool.link(1, Lane.READ, timeout_s=PATIENCE_S)
+        first, *others = (
+            asyncio.create_task(node.request(METADATA, 5, bytes([n]), is_flexible=False)) for n in range(8)
+        )
+        await asked_for(stub, METADATA)
+        first.cancel()
+        assert await asyncio.gather(*others) == [bytes([n]) for n in range(1, 8)]
+        assert (link.round_trips(), link.counts()["Metadata"]) == (3, 8)
+
+
+async def test_changes_are_never_pipelined() -> None:
+    link = SlowLink(rtt_s=0.02)
+    async with behind(link, answering()) as pool:
+        pool.shares_connections = True
+        await asyncio.gather(*(read(pool, Lane.ADMIN, PATIENCE_S) for _ in range(4)))
+        assert link.round_trips() == 2 + 4
