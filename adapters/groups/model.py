@@ -224,17 +224,27 @@ class GroupPartition:
     """
 
     def may_lose(self, kept_s: float | None) -> bool:
-        """Return whether retention is about to delete unread records.
+        """Return whether time-based retention is about to delete unread records.
 
         `kept_s` is the topic's retention time, or None if records are not deleted by age.
         """
-        if not self.lag or self.committed is None or self.start is None or self.end is None:
+        if kept_s is None or self.behind_s is None:
             return False
-        if self.is_off_by_one and self.lag == 1:
+        return self._has_unread_records and self.behind_s > NEAR_AGE * kept_s
+
+    @property
+    def is_near_log_start(self) -> bool:
+        """Return whether the unread records begin among the oldest of a log that is being trimmed.
+
+        That is a risk only under a size limit. Kafka Streams trims a repartition topic up to its commit.
+        """
+        if self.committed is None or not self.start or self.end is None:
             return False
-        if kept_s is not None and self.behind_s is not None and self.behind_s > NEAR_AGE * kept_s:
-            return True
-        return self.start > 0 and self.committed - self.start < NEAR_START * (self.end - self.start)
+        return self._has_unread_records and self.committed - self.start < NEAR_START * (self.end - self.start)
+
+    @property
+    def _has_unread_records(self) -> bool:
+        return bool(self.lag) and not (self.is_off_by_one and self.lag == 1)
 
 
 class LagTotals(NamedTuple):

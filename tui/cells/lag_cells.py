@@ -48,6 +48,7 @@ STATUS_WORDS: Final = {
     LagStatus.BEYOND_END: "BEYOND END",
 }
 CATCHES_UP: Final = "catching up"
+_DEFAULT_COMMIT_INTERVAL_S: Final = 5.0
 LATE: Final = "lagging"
 NO_MEMBERS: Final = "no members"
 
@@ -174,7 +175,7 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
     if status is None:
         return TextRun(LATE, Tone.WARN) if is_late(seen) else TextRun(READING, Tone.MUTED)
     if status is LagStatus.OK and is_late(seen):
-        return TextRun(CATCHES_UP if (seen.trend or 0) < 0 else LATE, Tone.NORMAL)
+        return TextRun(CATCHES_UP if _is_catching_up(seen) else LATE, Tone.NORMAL)
     if status is LagStatus.OK:
         if seen.lost:
             return TextRun("RECORDS LOST", Tone.BAD)
@@ -182,8 +183,18 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
             return TextRun(NO_MEMBERS, Tone.MUTED)
         if seen.lag and seen.behind_s is None:
             # The lag dipped, but the group may still be hours behind.
-            return TextRun(CATCHES_UP if (seen.trend or 0) < 0 else READING, Tone.MUTED)
+            return TextRun(CATCHES_UP if _is_catching_up(seen) else READING, Tone.MUTED)
     return TextRun(STATUS_WORDS[status], STATUS_TONE[status])
+
+
+def _is_catching_up(seen: GroupDetail | GroupPartition) -> bool:
+    """Return whether the lag is shrinking and offsets still advance. The trend outlasts consumers that have died."""
+    parts = (seen.parts or ()) if isinstance(seen, GroupDetail) else (seen,)
+    stalls = (part.standing for part in parts if part.lag)
+    return (seen.trend or 0) < 0 and any(
+        stall is None or stall.for_s < 2 * max(_DEFAULT_COMMIT_INTERVAL_S, stall.paused_s or 0.0)
+        for stall in stalls
+    )
 
 
 def lag_history_cell(past: LagTimeline, width: int) -> Cell:

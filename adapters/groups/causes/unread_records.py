@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.causes.facts import HotKey, UnreadRecord
 from ktui.adapters.records.key_stats.counter import KeyCounter
@@ -32,6 +33,17 @@ class NextRecordResult(NamedTuple):
 
 async def read_next(reader: PartitionReader, partition: int, offset: int) -> NextRecordResult:
     """Return the first record at or after an offset. Raises AdapterError."""
+    try:
+        return await _read_from(reader, partition, offset)
+    except OffsetOutOfRangeError:
+        # Retention or a Kafka Streams purge may have moved the log start since the offset was read.
+        start = (await reader.list_offsets([partition], OffsetSpec.EARLIEST))[partition]
+        if isinstance(start, AdapterError) or start <= offset:
+            raise
+        return await _read_from(reader, partition, start)
+
+
+async def _read_from(reader: PartitionReader, partition: int, offset: int) -> NextRecordResult:
     stream = RecordStream(reader, partition, range(offset, END_OF_LOG), fetch_bytes=_FETCH_BYTES)
     found = await stream.first(_SAMPLE_SIZE, max_reads=_MAX_FETCHES)
     if not found:

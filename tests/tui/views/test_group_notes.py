@@ -1,8 +1,9 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.groups.model import GroupPartition, LagStatus
-from ktui.tui.views.groups.notes import offset_warnings, retention_seconds
+from ktui.adapters.groups.model import GroupPartition, LagStatus, Stall
+from ktui.tui.cells.lag_cells import status_cell
+from ktui.tui.views.groups.notes import TopicRetention, offset_warnings, retention_seconds
 from ktui.widgets.text.cells import plain
 from tests.tui.made_up_groups import part
 
@@ -34,9 +35,13 @@ def test_lost_records_are_older_than_the_first_that_is_left() -> None:
 
 def test_records_that_retention_takes_next() -> None:
     soon = ["▲ Retention will soon delete unconsumed records: orders-0."]
-    assert said(part(0, 1_050, 2_000, start=1_000)) == soon
-    assert said(part(0, 1_500, 2_000, start=1_000)) == []
-    assert said(part(0, 50, 1_000, start=0)) == []
+    capped = TopicRetention(lambda _: TopicSettings(retention_bytes=1 << 20, cleanup_policy="delete"))
+    positions = (
+        part(0, 1_050, 2_000, start=1_000),
+        part(1, 1_500, 2_000, start=1_000),
+        part(2, 50, 1_000, start=0),
+    )
+    assert list(map(plain, offset_warnings(positions, capped))) == soon
     late = part(0, 500, 1_000, behind_s=0.9 * DAY_S)
     assert (said(late, kept=DAY_S), said(late, kept=7 * DAY_S), said(late)) == (soon, [], [])
 
@@ -51,3 +56,19 @@ def test_how_long_records_are_kept() -> None:
     assert retention_seconds(TopicSettings(retention_ms=60_000, cleanup_policy="compact")) is None
     assert retention_seconds(TopicSettings(retention_ms=-1, cleanup_policy="delete")) is None
     assert retention_seconds(TopicSettings()) is None
+
+
+def test_a_purged_repartition_topic_is_not_at_risk() -> None:
+    unlimited = TopicRetention(
+        lambda _: TopicSettings(retention_ms=-1, retention_bytes=-1, cleanup_policy="delete")
+    )
+    assert not list(offset_warnings([part(0, 364, 375, start=364, behind_s=1.0)], unlimited))
+
+
+def test_a_consumer_that_stopped_committing_is_not_catching_up() -> None:
+    def status(stall: Stall) -> str:
+        return status_cell(
+            part(0, 90, 100, status=LagStatus.OK, trend=-0.5, behind_s=40.0, standing=stall)
+        ).text
+
+    assert (status(Stall(40.0, 5.0)), status(Stall(40.0, 60.0))) == ("lagging", "catching up")

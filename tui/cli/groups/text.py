@@ -13,7 +13,7 @@ from ktui.tui.cli.groups.list_text import resolve_placeholder
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups import group_rows as rows
-from ktui.tui.views.groups.notes import retention_seconds
+from ktui.tui.views.groups.notes import TopicRetention
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, plain
 
@@ -26,12 +26,8 @@ def describe_lines(
     is_coloured: bool,
 ) -> Iterator[str]:
     """Yield a group's summary, partition table and member table. `settings` holds the configs of its topics."""
-
-    def retention_s(topic: str) -> float | None:
-        """Return the topic's retention time in seconds, or None if it has none or it is unknown."""
-        return retention_seconds(settings.get(topic, UNKNOWN_SETTINGS))
-
-    facts = rows.summary_lines(group, detail, retention_s)
+    retention = TopicRetention(lambda topic: settings.get(topic, UNKNOWN_SETTINGS))
+    facts = rows.summary_lines(group, detail, retention)
     first, *others = ("".join(resolve_placeholder(run.text) for run in line) for line in facts)
     yield f"{safe(quote_if_padded(group.name))}  {group_type_label(group)}  {first}"
     yield from (f"  {line}" for line in others)

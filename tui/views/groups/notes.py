@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.topics import TopicMap, TopicSettings
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
+from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.lag_cells import STATUS_TONE
 from ktui.tui.text.formats import age, counted, number
@@ -18,15 +19,34 @@ RetentionLookup = Callable[[str], float | None]
 """A function that returns a topic's retention time in seconds, or None if it is unknown or not time-based."""
 
 
+@frozen
+class TopicRetention:
+    """A `RetentionLookup` that also knows which topics have a size limit."""
+
+    settings_of: Callable[[str], TopicSettings]
+
+    def __call__(self, topic: str) -> float | None:
+        return retention_seconds(self.settings_of(topic))
+
+    def has_size_limit(self, topic: str) -> bool:
+        settings = self.settings_of(topic)
+        return (
+            not settings.is_only_compacted
+            and settings.retention_bytes is not None
+            and settings.retention_bytes >= 0
+        )
+
+
 def retention_lookup(topics: TopicMap) -> RetentionLookup:
-    """Return a function that looks up a topic's retention time in the configs of `topics`."""
+    """Return a function that looks up a topic's retention in the configs of `topics`."""
+    return TopicRetention(
+        lambda name: UNKNOWN_SETTINGS if (topic := topics.get(name)) is None else topic.settings
+    )
 
-    def lookup(name: str) -> float | None:
-        """Return a topic's retention time in seconds, or None if it is unknown or unlimited."""
-        topic = topics.get(name)
-        return None if topic is None else retention_seconds(topic.settings)
 
-    return lookup
+def _is_at_risk(part: GroupPartition, retention: RetentionLookup) -> bool:
+    has_size_limit = isinstance(retention, TopicRetention) and retention.has_size_limit(part.topic)
+    return part.may_lose(retention(part.topic)) or (has_size_limit and part.is_near_log_start)
 
 
 def retention_seconds(settings: TopicSettings) -> float | None:
@@ -60,7 +80,7 @@ def offset_warnings(
             f"Committed offset is past the end: {_format_partition_list(beyond)}. auto.offset.reset applies.",
             Tone.BAD,
         )
-    at_risk = [part for part in parts if not part.lost and part.may_lose(kept_for(part.topic))]
+    at_risk = [part for part in parts if part.lag and not part.lost and _is_at_risk(part, kept_for)]
     if at_risk:
         yield _warning_line(
             f"Retention will soon delete unconsumed records: {_format_partition_list(at_risk)}.", Tone.WARN

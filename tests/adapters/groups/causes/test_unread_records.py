@@ -1,0 +1,15 @@
+"""Reading the next record that a group will consume."""
+
+from __future__ import annotations
+
+from ktui.adapters.groups.causes.unread_records import read_next
+from tests.adapters.client.test_reader import reader_of
+from tests.support.clusters.log_cluster import LogCluster
+
+
+async def test_the_read_follows_a_log_start_that_has_just_moved() -> None:
+    cluster = LogCluster()
+    (log,) = cluster.create("t", 1)
+    log.append([(None, b"v")] * 8)
+    log.log_start = 5
+    assert (await read_next(reader_of(cluster), 0, 2)).record.offset == 5
