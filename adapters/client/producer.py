@@ -16,6 +16,7 @@ from ktui.adapters.client.batches.builder import NO_PRODUCER_ID, BatchBuilder, P
 from ktui.adapters.client.client import KafkaClient, Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests import produce as requests
@@ -155,7 +156,7 @@ class Producer:
         if producer is None or self.transactional_id is None:
             return
         with suppress(AdapterError, TimeoutError):
-            async with asyncio.timeout(_ABORT_TIMEOUT_S):
+            async with network_timeout(_ABORT_TIMEOUT_S):
                 if self._has_unacknowledged:
                     # Before Kafka 3.6, a batch that arrives after EndTxn starts a hanging transaction (KIP-890).
                     # InitProducerId aborts with a higher epoch, so the leader rejects that batch.

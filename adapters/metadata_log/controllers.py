@@ -4,13 +4,13 @@ configs.
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
@@ -62,7 +62,7 @@ class ControllerDirectory:
         if self.are_doubtful and is_due and self._poll_state.target.bootstrap_servers:
             self._discovered_at = time.monotonic() if self.known() else self._discovered_at
             with suppress(AdapterError, TimeoutError):
-                async with asyncio.timeout(QUORUM_TIMEOUT_S):
+                async with network_timeout(QUORUM_TIMEOUT_S):
                     await self._discover_from_quorum()
             if not (self._by_id or self._others):  # the configured controllers may be unresponsive
                 await self._discover_from_broker_configs()

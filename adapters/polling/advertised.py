@@ -6,13 +6,13 @@ then looks healthy, but no client on this machine can produce or consume.
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 from typing import Final
 
 from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.cluster.model import UNREACHABLE_LISTENERS
 from ktui.adapters.common.address_advice import advertised_address_advice
 from ktui.adapters.common.errors import (
@@ -56,7 +56,7 @@ class AdvertisedPoller(Poller):
         await self.state.is_oriented.wait()
         # A probe connects to every broker, so give distant ones the time to finish TLS and SASL first.
         with suppress(TimeoutError):
-            async with asyncio.timeout(QUICK_TIMEOUT_S):
+            async with network_timeout(QUICK_TIMEOUT_S, self.state.pool.network):
                 await self._versions.first_round.wait()
         self._has_probed = self._needs_probe()
         if not self._has_probed:

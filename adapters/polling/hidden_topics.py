@@ -15,6 +15,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.missing import MissingNames, classify_missing_topics
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
@@ -95,7 +96,7 @@ class HiddenTopics:
             return
         self._had_visible, self._checked_at = has_visible, now
         with suppress(TimeoutError):  # Topics may arrive before the brokers are known.
-            async with asyncio.timeout(QUICK_TIMEOUT_S):
+            async with network_timeout(QUICK_TIMEOUT_S, self._state.pool.network):
                 await self._state.is_oriented.wait()
         is_large = answer_bytes >= LARGE_METADATA_BYTES
         may_query = not has_visible or (self._describes_log_dirs and not is_large)

@@ -13,6 +13,7 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions, detect_mode
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import list_reassignments
@@ -224,7 +225,7 @@ class ModePoller(EachBrokerPoller):
 
     async def poll_broker(self, broker: int) -> None:
         """Fetch a broker's API versions, record its release and report the cluster's mode."""
-        late_timer = asyncio.get_running_loop().call_later(LATE_S, self._report_late_broker, broker)
+        late_timer = asyncio.create_task(self._report_late_broker(broker))
         try:
             versions = await self._fetch_versions(broker)
         finally:
@@ -234,9 +235,12 @@ class ModePoller(EachBrokerPoller):
             self._releases[broker] = release
         self._report_mode(versions, broker)
 
-    def _report_late_broker(self, broker: int) -> None:
+    async def _report_late_broker(self, broker: int) -> None:
         """Report a fault for a broker that has never responded, so that it does not look healthy until its timeout."""
         if broker not in self._modes:
+            with suppress(TimeoutError):
+                async with network_timeout(LATE_S, self.state.pool.network):
+                    await asyncio.Event().wait()
             self.state.set_fault(self.what, broker_location(broker), "no response yet")
 
     def _report_mode(self, versions: ApiVersions, broker: int | None) -> None:

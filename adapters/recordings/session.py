@@ -11,6 +11,7 @@ from math import isinf
 from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoResponseError, WrongClusterError
@@ -73,7 +74,7 @@ class RecordingSession:
     async def connect(self) -> None:
         """Wait until the cluster has reported its brokers. Raises AdapterError if it cannot be reached in time."""
         try:
-            async with asyncio.timeout(self._cluster.target.timeout_s):
+            async with network_timeout(self._cluster.target.timeout_s, self._cluster.pool.network):
                 while not self.snapshot.brokers_loaded:
                     if isinstance(error := self._cluster.poll.last_error(), WrongClusterError):
                         raise error

@@ -13,6 +13,7 @@ from ktui.adapters.changes.reassignments.partition_selection import RunningReass
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
@@ -57,9 +58,8 @@ async def read_layout(admin: AdminClient, snapshot: ClusterSnapshot, timeout_s: 
 async def _read_log_dirs(admin: AdminClient, broker: int, timeout_s: float) -> LogDirs | str:
     """Return a broker's log directories, or the reason why they cannot be read."""
     try:
-        return await asyncio.wait_for(
-            admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs), timeout_s
-        )
+        async with network_timeout(timeout_s):
+            return await admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
     except WrongClusterError:
         raise
     except AuthorizationError:

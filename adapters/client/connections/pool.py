@@ -424,6 +424,20 @@ class NodeLink:
         """The node's address, or None if the broker is unknown."""
         return self._pool.address_of(self._node)
 
+    @property
+    def round_trip_s(self) -> float:
+        """The node's round-trip time, or else the cluster's typical one."""
+        return self._pool.network.round_trip_s(self.address)
+
+    @property
+    def is_progressing(self) -> bool:
+        """Whether a response from the node is arriving, or the lane is logging in or connecting as usual."""
+        if (address := self.address) is None:
+            return False
+        if (attempt := self._endpoint().supply.attempt(self._lane)) is not None:
+            return attempt.is_logging_in or attempt.is_on_schedule
+        return self._pool.network.node(address).is_receiving
+
     async def versions(self) -> Mapping[int, VersionRange]:
         try:
             lane = self._endpoint().lane(self._lane)

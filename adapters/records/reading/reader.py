@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from time import monotonic
 from typing import Final
 
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
 from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.client.connections.frame_reader import recycle_buffer
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import NodeLink
+from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS, ErrorCode
 from ktui.adapters.client.protocol.error_codes import describe_error_code
 from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, fetch_error
@@ -32,7 +36,7 @@ from ktui.adapters.records.tail_spec import Isolation
 
 MAX_WAIT_MS: Final = 500
 FETCH_TIMEOUT_S: Final = 10.0
-"""The timeout of a fetch, including the broker's wait for data."""
+"""How long a broker may be silent after a fetch, including its wait for data."""
 _PREFERRED_REPLICA_TTL_S: Final = 300.0
 """The time to read from a follower before asking the leader again, like Java's metadata.max.age.ms."""
 _RETRY_BACKOFF_S: Final = 0.1
@@ -53,7 +57,10 @@ _INITIAL_FETCH_BYTES: Final = 1 << 18
 _MAX_GROWTH_FACTOR: Final = 32
 """The maximum ratio of the next fetch size to the size of the last response."""
 _QUICK_S, _SLOW_S = 0.25, 0.8
-"""The fetch durations below which the fetch size grows and above which it shrinks, to keep responses prompt."""
+"""The transfer times below which the fetch size grows and above which it shrinks, to keep responses prompt."""
+_TRANSFER_ROUND_TRIPS: Final = 8
+"""The link is idle for one round trip per fetch, so a transfer from a distant broker may take this many."""
+_PROGRESS_CHECK_S: Final = 0.5
 
 
 class BrokerReader:
@@ -70,6 +77,7 @@ class BrokerReader:
         self._context = run
         self._link = link
         self._lookup = lookup
+        self._node_link = link if isinstance(link, NodeLink) else None
         self._fetch_timeout = asyncio.timeout(None)
         """The timeout around a fetch, which `abandon` triggers."""
         self._next_fetch_at = 0.0
@@ -167,9 +175,13 @@ class BrokerReader:
         self._fetch_timeout = asyncio.timeout(None)
         try:
             async with self._fetch_timeout:
-                response = await fetch(
-                    self._link, self._fetch_topic(), self._partition_fetches(cursors), self._fetch_options()
-                )
+                with timed() as timing, self._excusing_progress(cursors):
+                    response = await fetch(
+                        self._link,
+                        self._fetch_topic(),
+                        self._partition_fetches(cursors),
+                        self._fetch_options(),
+                    )
         except (NotSupportedError, WrongClusterError) as error:
             context.fail(error)
             return None
@@ -185,13 +197,34 @@ class BrokerReader:
         for cursor in cursors:
             cursor.mark_responded()
         context.count_bytes(len(response.data))
-        self._adapt_fetch_size(len(response.data), asyncio.get_running_loop().time() - sent_at)
+        self._adapt_fetch_size(len(response.data), monotonic() - timing.sent_at)
         if context.spec.follows and 2 * len(response.data) < context.budget.fetch_bytes:
             self._next_fetch_at = sent_at + _MIN_FETCH_INTERVAL_S
         return response
 
+    @contextmanager
+    def _excusing_progress(self, cursors: Sequence[PartitionCursor]) -> Iterator[None]:
+        """Keep the partitions from counting as silent during a login or while their records arrive."""
+        loop = asyncio.get_running_loop()
+
+        def check() -> None:
+            nonlocal timer
+            timer = loop.call_later(_PROGRESS_CHECK_S, check)
+            if self._node_link is not None and self._node_link.is_progressing:
+                for cursor in cursors:
+                    cursor.mark_responded()
+                    cursor.mark_waiting(loop.time())
+
+        timer = loop.call_later(_PROGRESS_CHECK_S, check)
+        try:
+            yield
+        finally:
+            timer.cancel()
+
     def _adapt_fetch_size(self, size: int, seconds: float) -> None:
         """Shrink the fetch size after a slow response, and grow it after a fast, large response."""
+        round_trip_s = 0.0 if self._node_link is None else self._node_link.round_trip_s
+        seconds = (seconds - round_trip_s) / max(1.0, _TRANSFER_ROUND_TRIPS * round_trip_s / _QUICK_S)
         if seconds > _SLOW_S:
             self._fetch_bytes = max(_MIN_FETCH_BYTES, min(self._fetch_bytes, size) // 2)
         elif seconds < _QUICK_S and 2 * size > self._fetch_bytes:

@@ -9,6 +9,7 @@ from typing import cast
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.network_meter import NetworkMeter
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, SourceState
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode
@@ -34,6 +35,7 @@ class NowhereLink:
 class NowherePool:
     def __init__(self) -> None:
         self.learned: Mapping[int, Address] = {}
+        self.network = NetworkMeter()
 
     def link(
         self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False

@@ -5,9 +5,12 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep
 from ktui.adapters.parsing import safe_regex
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
@@ -262,3 +265,15 @@ async def test_malformed_records_are_trouble_of_the_partition() -> None:
     assert reader._process_response(answer(b"\xff" * 80), [cursor]) == []
     assert cursor.trouble is not None
     assert cursor.position == 0
+
+
+@pytest.mark.parametrize(("seconds", "grows"), [(0.35, True), (9.0, False)])
+async def test_the_fetch_size_follows_the_transfer_time_and_not_the_distance(
+    seconds: float, grows: bool
+) -> None:
+    (run, _, _), pool, address = of_one(), BrokerPool(()), Address("127.0.0.1", 1)
+    pool.network.node(address).record_response(0.3)
+    reader = BrokerReader(run, 1, pool.link(address, Lane.TAIL, timeout_s=1))
+    before = reader._fetch_bytes
+    reader._adapt_fetch_size(before, seconds)
+    assert reader._fetch_bytes == (run.budget.fetch_bytes if grows else before // 2)
