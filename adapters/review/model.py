@@ -70,6 +70,8 @@ class FutureRecords:
     latest_ms: int
     """The largest timestamp that is known."""
     largest_partition_bytes: int | None
+    holds_expired: bool | None = None
+    """Whether these records already keep expired ones from being deleted, or None if that is unknown."""
 
 
 @frozen

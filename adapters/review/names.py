@@ -14,6 +14,7 @@ _MANAGED_NAME: Final = re.compile(
     | -(changelog|repartition)$                               # Kafka Streams
     | -subscription-(registration|response)(-\d+)?-topic$     # its foreign-key joins
     | \.internal$ | (^|\.)heartbeats$                         # MirrorMaker 2
+    | ^strimzi\.cruisecontrol\.                               # Cruise Control under Strimzi
     | schema[._-]?(history|changes) | dbhistory               # Debezium, which reads them only when it restarts
     """,
     re.VERBOSE | re.IGNORECASE,

@@ -74,7 +74,7 @@ class OffsetReader:
             is_needed = compaction.may_await_compaction(facts, cluster) or unused.may_lack_timestamps(
                 facts, cluster
             )
-            return facts.starts if is_needed else ()
+            return facts.starts if is_needed else retention.undated_future_partitions(facts)
 
         await self._read_future(cluster)
         cutoffs = {
@@ -86,7 +86,7 @@ class OffsetReader:
             facts.unexpired = found
         await self._read_max_timestamps(cluster)
         for facts, found in await self.search(0, needs_oldest):
-            facts.oldest = found
+            facts.oldest |= found
 
     async def confirm_quiet(self, cluster: ClusterFacts) -> None:
         """Read the end offsets of the topics that look unwritten again. A backfill has old timestamps."""

@@ -69,6 +69,13 @@ def partitions_to_date(facts: TopicFacts, cluster: ClusterFacts) -> list[int]:
     ]
 
 
+def undated_future_partitions(facts: TopicFacts) -> set[int]:
+    """Return the partitions with a future record whose oldest record is still needed to show the effect."""
+    if facts.config is None or facts.config.is_tiered or facts.config.is_compacted:
+        return set()
+    return facts.future.keys() - facts.oldest.keys()
+
+
 def overdue_partitions(facts: TopicFacts, cluster: ClusterFacts) -> dict[int, FindingKind]:
     """Return the partitions whose oldest record is too old, each with the cause that its age suggests."""
     config = facts.config
@@ -101,14 +108,28 @@ def _future_finding(
     facts: TopicFacts, cluster: ClusterFacts, records: Mapping[int, OffsetAndTimestamp]
 ) -> Finding:
     """Build the finding for records that pin their own segment and all later ones."""
-    shares = {index: facts.share_from(index, record.offset) for index, record in records.items()}
+    overdue = overdue_partitions(facts, cluster)
+    held = [index for index in records if overdue.get(index) is FindingKind.RETENTION_STOPPED]
+    # If a log starts with the future record, every search by time stops there, so the age of the rest is unknown.
+    is_dated = all(
+        index in facts.oldest and not cluster.is_future(facts.oldest[index].timestamp_ms) for index in records
+    )
+    holds_expired = bool(held) if held or is_dated else None
+    shares = {index: facts.share_from(index, records[index].offset) for index in held or records}
     footprint = facts.partial_footprint(cluster.sizes, shares)
     latest_ms = max([*(record.timestamp_ms for record in records.values()), *facts.max_timestamps.values()])
-    evidence = FutureRecords(records, latest_ms, facts.largest_partition_bytes(cluster.sizes))
+    evidence = FutureRecords(records, latest_ms, facts.largest_partition_bytes(cluster.sizes), holds_expired)
     partition = footprint.largest
     offset = records[partition].offset if records[partition].offset >= 0 else None
     return Finding(
-        facts.name, FindingKind.FUTURE_TIMESTAMP, footprint, evidence, facts.config, partition, offset
+        facts.name,
+        FindingKind.FUTURE_TIMESTAMP,
+        footprint,
+        evidence,
+        facts.config,
+        partition,
+        offset,
+        bool(held),
     )
 
 

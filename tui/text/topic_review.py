@@ -39,6 +39,15 @@ _FUTURE_CAVEAT: Final = (
     "Only the first future timestamp in each partition is found. If later segments have more, retention stops "
     "again there. Review the topic again after the fix, and repeat the fix if the finding remains."
 )
+_DELETE_BY_OFFSET: Final = (
+    "If the disks cannot wait, find the first record that you need and delete those before its offset. "
+    "Do not use retention.bytes, which also deletes records that have not expired."
+)
+_FUTURE_REMEDIES: Final = {
+    True: f"Expired records are being kept. {_DELETE_BY_OFFSET}",
+    None: f"It is unknown whether expired records are being kept. {_DELETE_BY_OFFSET}",
+    False: "No deletion is overdue because of it, so there is nothing to delete now.",
+}
 _MAX_NAMES: Final = 3
 _MIN_SEGMENT_MS: Final = 10 * MINUTE_MS
 """Shorter segments cost a broker many open files and memory maps."""
@@ -111,11 +120,23 @@ def _unused(finding: Finding, usage: Usage, config: LogConfig, review: TopicRevi
         )
         return Explanation(summary, evidence, fix, ("topic", "producers", name), caveat)
     # Offsets that have not expired show a recent reader, such as a batch job that is partway through old records.
-    if is_consumed or usage.abandoned_groups or config.is_compacted or usage.is_dead_letter:
-        fix = "Ask its owners whether the records are still needed, and delete the topic if they are not."
+    may_be_needed = is_consumed or usage.abandoned_groups or config.is_compacted or usage.is_dead_letter
+    if doubt := _reason_to_keep(finding.kind, config, review.idle_ms):
+        evidence += f" {doubt}"
+    if may_be_needed or doubt:
+        fix = "Ask its owners whether the topic is still needed, and delete it if it is not."
         return Explanation(summary, evidence, fix, caveat=caveat)
     fix = f"If its owners agree, delete it to free {counted(usage.replicas, 'replica')}."
     return Explanation(summary, evidence, fix, ("topic", "delete", name), caveat)
+
+
+def _reason_to_keep(kind: FindingKind, config: LogConfig, idle_ms: int) -> str | None:
+    """Return why the topic's retention makes it unsafe to suggest a deletion, or None."""
+    if kind is FindingKind.IDLE and config.retention_ms is None and not config.is_compacted:
+        return "Its records never expire, so they may be meant to be kept forever."
+    if kind is FindingKind.EMPTIED and (config.retention_ms or 0) < idle_ms:
+        return f"It may still have been written in the last {duration_ms(idle_ms)}."
+    return None
 
 
 def _describe_writes(
@@ -162,36 +183,29 @@ def _describe_use(usage: Usage, config: LogConfig) -> Iterator[str]:
 
 
 def _future(finding: Finding, future: FutureRecords, config: LogConfig, now_ms: int) -> Explanation:
-    """Explain records with a future timestamp. The command caps the size without deleting anything at once."""
+    """Explain records with a future timestamp.
+
+    There is no command: a size limit deletes unexpired records, and clients cannot see where a segment ends.
+    """
     assert finding.partition is not None
     at_ms = future.records[finding.partition].timestamp_ms
     record = "A deleted record" if finding.offset is None else f"Offset {finding.offset}"
     until_ms = future.latest_ms + (config.retention_ms or 0)
     evidence = (
-        f"{record} of partition {finding.partition} is dated {_date(at_ms)}. Retention cannot delete its segment "
-        f"or any later one, so the topic may grow until {_date(until_ms)}."
+        f"{record} of partition {finding.partition} is dated {_date(at_ms)}. Retention of its segment and all later "
+        f"ones is delayed by at least {age((at_ms - now_ms) / 1000)}, and may not resume until {_date(until_ms)}."
     )
     others = [str(index) for index in future.records if index != finding.partition]
     if others:
         evidence += f" Other partitions with such records: {first_few(others, _MAX_NAMES)}."
     prevention = f" and set {TIMESTAMP_LIMIT}={HOUR_MS}" if config.has_timestamp_limit else ""
-    remedy = "Delete the records up to the end of that segment, even if they have not expired"
-    command: tuple[str, ...] = ()
-    if config.retention_bytes is None and not config.is_tiered and future.largest_partition_bytes is not None:
-        limit = max(future.largest_partition_bytes, config.segment_bytes)
-        remedy = (
-            "Set retention.bytes until that segment is gone, and then remove it. It applies to every partition, "
-            "and also deletes records that have not expired"
-        )
-        command = _set_config(finding, "retention.bytes", limit)
     where = "a deleted record" if finding.offset is None else f"offset {finding.offset}"
     return Explanation(
         f"{where} of partition {finding.partition} is {age((at_ms - now_ms) / 1000)} ahead",
         evidence,
-        f"{remedy}. Fix the producer's timestamps{prevention}.",
-        command,
-        _FUTURE_CAVEAT,
-        "retention.bytes",
+        f"Fix the producer's timestamps{prevention}. {_FUTURE_REMEDIES[future.holds_expired]}",
+        caveat=_FUTURE_CAVEAT,
+        config_key=TIMESTAMP_LIMIT if config.has_timestamp_limit else "message.timestamp.difference.max.ms",
     )
 
 
@@ -219,7 +233,7 @@ def _expired(finding: Finding, expired: ExpiredRecords, config: LogConfig, now_m
     if segment_ms >= config.segment_ms:
         return Explanation(summary, evidence, "Accept the delay: shorter segments would strain the brokers.")
     command = _set_config(finding, "segment.ms", segment_ms)
-    fix = f"Lower segment.ms to {duration_ms(segment_ms)}."
+    fix = f"Lower segment.ms to {duration_ms(segment_ms)}. Records older than {retention} will then be deleted sooner."
     return Explanation(summary, evidence, fix, command, config_key="segment.ms")
 
 
@@ -244,7 +258,7 @@ def _size_limit(finding: Finding, limit: SizeLimit, config: LogConfig) -> Explan
     return Explanation(
         f"a partition has {largest}, not {allowed}",
         f"Partition {finding.partition} has {largest}. {rule}",
-        "Lower segment.bytes."
+        f"Lower segment.bytes. Records beyond {allowed} per partition will then be deleted sooner."
         if can_shrink
         else "Plan for the larger size: smaller segments would strain the brokers.",
         _set_config(finding, "segment.bytes", segment_bytes) if can_shrink else (),

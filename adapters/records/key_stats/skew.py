@@ -21,6 +21,12 @@ _MIN_REPEATS: Final = 5
 """How often a key must occur to count as hot, and how often keys must occur on average to count as few."""
 _MIN_DENSITY: Final = 1 / 3
 """The density below which compaction is suspected. Transaction markers alone can reduce it only to one half."""
+_HOT_KEY_ADVICE: Final = {
+    False: "Use a finer key, or salt this key if its records need no order.",
+    None: "Use a finer key, or salt this key if its records need no order and the topic is not compacted.",
+    True: "Update this key less often. The topic is compacted, so splitting the key would keep stale values.",
+}
+"""The advice by whether the topic is compacted, or None if that is unknown."""
 
 
 class _Diagnosis(NamedTuple):
@@ -72,7 +78,7 @@ def _diagnose(stats: KeyStats, skew: Skew, window: WriteWindow, tally: Tally) ->
     if top is not None and top.count >= _MIN_REPEATS and busiest.top_share >= needed:
         share = next((key.share for key in stats.keys if key.record.key == top.record.key), 0.0)
         if _stands_out(share, stats):
-            return _hot_key(share)
+            return _hot_key(share, stats.is_compacted)
     return _diagnose_without_hot_key(stats, skew, busiest)
 
 
@@ -82,7 +88,7 @@ def _stands_out(share: float, stats: KeyStats) -> bool:
     return share > 0 and share >= 2 * others
 
 
-def _hot_key(share: float) -> _Diagnosis:
+def _hot_key(share: float, is_compacted: bool | None) -> _Diagnosis:
     """Describe a hot key. Its records all go to one consumer, which limits how many consumers are useful."""
     consumers = ceil(round(1 / share, 1))
     percentage = f"{100 * share:.0f}" if share >= 0.1 else f"{100 * share:.2g}"
@@ -90,8 +96,7 @@ def _hot_key(share: float) -> _Diagnosis:
     return _Diagnosis(
         SkewCause.HOT_KEY,
         f"One key has {percentage}% of the records.",
-        f"Neither more partitions nor {limit} will help. Use a finer key, or salt this key if its "
-        "records need no order.",
+        f"Neither more partitions nor {limit} will help. {_HOT_KEY_ADVICE[is_compacted]}",
     )
 
 

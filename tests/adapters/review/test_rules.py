@@ -24,6 +24,7 @@ AHEAD: Final = -365 * DAY_MS
 COMPACTED: Final = {"cleanup.policy": "compact"}
 FOREVER: Final = {"retention.ms": -1}
 ONE_HOUR: Final = {"retention.ms": HOUR_MS}
+ONE_YEAR: Final = {"retention.ms": 365 * DAY_MS}
 TIERED: Final = {"remote.storage.enable": "true"}
 
 
@@ -69,30 +70,27 @@ HEALTHY: Final = {
         for name in (
             "orders-dlq", "orders.DLT", "orders-retry-0", "_schemas", "connect-offsets", "app-store-changelog",
             "app-KSTREAM-KEY-SELECT-0000000001-repartition", "mm2-offset-syncs.dc2.internal", "schema-changes.shop",
+            "strimzi.cruisecontrol.metrics",
         )
     },
 }  # fmt: skip
 WASTEFUL: Final = {
     "never written": (Simulated([Log(), Log()], groups=()), "never-written", "topic delete orders"),
-    "emptied": (Simulated([Log(start=5), Log()], groups=()), "emptied", "topic delete orders"),
-    "idle": (Simulated([Log(OLD)], FOREVER, ()), "idle", "topic delete orders"),
+    "emptied": (Simulated([Log(start=5), Log()], ONE_YEAR, ()), "emptied", "topic delete orders"),
+    "emptied within the idle time": (Simulated([Log(start=5)], ONE_HOUR, ()), "emptied", None),
+    "idle": (Simulated([Log(OLD)], ONE_YEAR, ()), "idle", "topic delete orders"),
+    "idle and kept forever": (Simulated([Log(OLD)], FOREVER, ()), "idle", None),
     "large idle table": (Simulated([Log(OLD, sizes=GIB)], COMPACTED, ()), "idle", None),
-    "large and idle, with a consumer": (Simulated([Log(OLD, sizes=GIB)], FOREVER), "idle", None),
-    "idle, with a job partway through": (Simulated([Log(OLD)], FOREVER, stopped(3)), "idle", None),
+    "large and idle, with a consumer": (Simulated([Log(OLD, sizes=GIB)], ONE_YEAR), "idle", None),
+    "idle, with a job partway through": (Simulated([Log(OLD)], ONE_YEAR, stopped(3)), "idle", None),
     "unread": (Simulated([Log(FRESH)], groups=()), "no-consumer-seen", "topic producers orders"),
     "only browsed": (
         Simulated([Log(FRESH)], groups=(), traffic=Traffic(1_000, 5)), "no-consumer-seen", "topic producers orders",
     ),
     "overtaken group": (Simulated([Log(FRESH, 50)], groups=stopped(7)), "abandoned-group", "topic producers orders"),
-    "future": (
-        Simulated([Log([AHEAD, *FRESH], 7, 5 * GIB)]), "future-timestamp",
-        f"config set --topic orders retention.bytes={5 * GIB}",
-    ),
+    "future": (Simulated([Log([AHEAD, *FRESH], 7, 5 * GIB)]), "future-timestamp", None),
     "future in tiered storage": (Simulated([Log([AHEAD, *FRESH])], TIERED), "future-timestamp", None),
-    "deleted future": (
-        Simulated([Log(OLD, 7, 2 * MIB, deleted_age_ms=AHEAD)]), "future-timestamp",
-        f"config set --topic orders retention.bytes={GIB}",
-    ),
+    "deleted future": (Simulated([Log(OLD, 7, 2 * MIB, deleted_age_ms=AHEAD)]), "future-timestamp", None),
     "long segments": (
         Simulated([Log([3 * HOUR_MS, *FRESH])], ONE_HOUR), "long-segments",
         f"config set --topic orders segment.ms={HOUR_MS}",
@@ -138,11 +136,22 @@ async def test_a_wasteful_topic_has_one_finding_and_its_command(case: str) -> No
     assert "No consumer seen" not in explanation.evidence or explanation.caveat
 
 
-async def test_the_fix_for_a_future_record_says_what_it_deletes() -> None:
-    for case in ("future", "future in tiered storage"):
-        (finding,) = await WASTEFUL[case][0].findings()
-        assert "have not expired" in explain(finding, review_of(finding)).fix
-        assert "repeat the fix" in str(explain(finding, review_of(finding)).caveat)
+@pytest.mark.parametrize(
+    ("ages_ms", "is_reclaimable", "advice"),
+    [
+        ([*FRESH, -2 * HOUR_MS], False, "nothing to delete"),
+        ([AHEAD, *OLD], False, "unknown"),
+        ([*OLD, AHEAD, *OLD], True, "Expired records are being kept"),
+    ],
+)
+async def test_a_future_record_counts_as_waste_only_if_it_keeps_expired_records(
+    ages_ms: list[int], is_reclaimable: bool, advice: str
+) -> None:
+    (finding,) = await Simulated([Log(ages_ms)]).findings()
+    explanation = explain(finding, review_of(finding))
+    assert (finding.is_reclaimable, explanation.command) == (is_reclaimable, ())
+    assert advice in explanation.fix
+    assert "repeat the fix" in str(explanation.caveat)
 
 
 def test_every_kind_has_a_case() -> None:

@@ -339,3 +339,12 @@ def test_a_missing_permission_is_an_error_after_one_fetch(cluster: LogCluster, s
     with pytest.raises(AuthorizationError, match="Read on topic orders"):
         sample()
     assert len(cluster.fetches) == 1
+
+
+@pytest.mark.parametrize("policy", ["compact", "delete"])
+def test_salting_is_not_advised_for_a_compacted_topic(
+    cluster: LogCluster, sample: Sample, policy: str
+) -> None:
+    produce(cluster, mixed(2_400, 0.6))
+    stats = sample(policy=policy)
+    assert (stats.cause, "salt" in str(stats.advice)) == (SkewCause.HOT_KEY, policy == "delete")
