@@ -50,6 +50,8 @@ class TopicSettings:
     """
     allows_unclean_election: bool = False
     """Whether unclean.leader.election.enable is known to be true."""
+    is_tiered: bool = False
+    """Whether remote.storage.enable is known to be true. Brokers then report only the local size."""
 
     @property
     def is_only_compacted(self) -> bool:

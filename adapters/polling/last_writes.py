@@ -9,6 +9,7 @@ from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import NotSupportedError
 
@@ -22,7 +23,8 @@ async def fetch_last_writes(
 ) -> dict[str, int | None]:
     """Return each topic's newest record timestamp in milliseconds, or None for a topic without records.
 
-    A topic is omitted unless the result is known for all of its partitions.
+    A topic is omitted unless the result is known for all of its partitions. It is also omitted if it has records,
+    but no timestamp is reported, as when they are all in tiered storage.
     """
     timestamps: dict[str, int | None] = {}
     for batch in islice(_batch_topics(topics), MAX_BATCHES):
@@ -58,8 +60,21 @@ async def _fetch_batch(client: KafkaClient, topics: Sequence[Topic]) -> dict[str
         if isinstance(result, NotSupportedError):
             raise result
     known = known_values(results)
-    return {
+    newest = {
         name: max((timestamp for key in keys if (timestamp := known[key]) is not None), default=None)
         for name, keys in wanted.items()
         if all(key in known for key in keys)
     }
+    undated = [key for name, timestamp in newest.items() if timestamp is None for key in wanted[name]]
+    empty = await _find_empty(client, undated, leaders)
+    return {name: at for name, at in newest.items() if at is not None or empty.issuperset(wanted[name])}
+
+
+async def _find_empty(
+    client: KafkaClient, partitions: Sequence[TopicPartition], leaders: LeaderMap
+) -> set[TopicPartition]:
+    """Return the partitions whose start and end offsets are known to be equal."""
+    ends = known_values(await client.list_offsets(partitions, OffsetSpec.LATEST, leaders))
+    written = [key for key, end in ends.items() if end]
+    starts = known_values(await client.list_offsets(written, OffsetSpec.EARLIEST, leaders))
+    return {key for key, end in ends.items() if starts.get(key, 0) == end}

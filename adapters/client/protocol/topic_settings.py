@@ -8,7 +8,15 @@ from typing import Final
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 
 _UNCLEAN: Final = "unclean.leader.election.enable"
-TOPIC_NAMES: Final = ("min.insync.replicas", "retention.ms", "retention.bytes", "cleanup.policy", _UNCLEAN)
+_TIERED: Final = "remote.storage.enable"
+TOPIC_NAMES: Final = (
+    "min.insync.replicas",
+    "retention.ms",
+    "retention.bytes",
+    "cleanup.policy",
+    _UNCLEAN,
+    _TIERED,
+)
 BROKER_NAMES: Final[Mapping[str, tuple[str, int]]] = {
     "min.insync.replicas": ("min.insync.replicas", 1),
     "log.retention.ms": ("retention.ms", 1),
@@ -33,6 +41,7 @@ def topic_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETT
         allows_unclean_election=(
             texts[_UNCLEAN].strip().lower() == "true" if _UNCLEAN in texts else below.allows_unclean_election
         ),
+        is_tiered=texts[_TIERED].strip().lower() == "true" if _TIERED in texts else below.is_tiered,
     )
 
 

@@ -41,6 +41,8 @@ class FakeCluster:
     topic_id: UUID = field(default_factory=lambda: UUID(int=1))
     timestamps: dict[tuple[str, int], int] = field(default_factory=dict)
     """The largest timestamp of the partitions that have records with one."""
+    empty: set[str] = field(default_factory=set)
+    """The topics whose start and end offsets are equal."""
     denied: set[str] = field(default_factory=set)
     is_kraft: bool = True
     controllers: list[int] = field(default_factory=lambda: [1])
@@ -117,7 +119,10 @@ class FakeCluster:
             if timestamp == -3:
                 largest = self.timestamps.get((topic, index), -1)
                 return {"partition_index": index, "offset": min(largest, 0), "timestamp": largest}
-            return {"partition_index": index, "offset": index if timestamp == -2 else 100 + index}
+            return {
+                "partition_index": index,
+                "offset": index if timestamp == -2 or topic in self.empty else 100 + index,
+            }
 
         return {
             "topics": [

@@ -23,9 +23,16 @@ async def last_writes(cluster: FakeCluster) -> dict[str, int | None]:
 
 
 async def test_the_newest_of_all_leaders_counts_and_each_is_asked_once() -> None:
-    cluster = FakeCluster({"orders": [1, 2], "old": [1]}, timestamps={("orders", 0): 10, ("orders", 1): 30})
-    assert await last_writes(cluster) == {"orders": 30, "old": None}
+    cluster = FakeCluster(
+        {"orders": [1, 2], "old": [1]}, timestamps={("orders", 0): 10, ("orders", 1): 30, ("old", 0): 5}
+    )
+    assert await last_writes(cluster) == {"orders": 30, "old": 5}
     assert sorted(cluster.receivers(ApiKey.LIST_OFFSETS)) == [1, 2]
+
+
+async def test_only_equal_offsets_prove_that_a_topic_has_no_records() -> None:
+    cluster = FakeCluster({"tiered": [1], "empty": [1, 2]}, empty={"empty"})
+    assert await last_writes(cluster) == {"empty": None}
 
 
 async def test_what_one_partition_hides_is_not_known() -> None:

@@ -89,11 +89,12 @@ def describe_lines(
 ) -> Iterator[str]:
     """Yield a topic's summary line, partition table and config overrides."""
     size_text = size_with_unit(snapshot.sizes.by_topic.get(topic.name))
+    is_tiered = any((one.name, one.value) == ("remote.storage.enable", "true") for one in details.overrides)
     internal = "  internal" if topic.is_internal else ""
     yield (
         f"{safe(topic.name)}  id {topic_id(topic.id)}{internal}  {counted(topic.partition_count, 'partition')}"
         f"  RF {number(topic.replication_factor)}  min ISR {number(topic.settings.min_isr)}"
-        f"  size {size_text}  {_health_label(topic, snapshot).text}"
+        f"  {'local size' if is_tiered else 'size'} {size_text}  {_health_label(topic, snapshot).text}"
     )
     classes = [_partition_class(row, topic) for row in partitions(topic.table)]
     rows = [

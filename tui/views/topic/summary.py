@@ -43,7 +43,7 @@ def summary_lines(snapshot: ClusterSnapshot, topic: Topic, look: RateRenderer = 
         counted(topic.partition_count, "partition"),
         f"RF {number(topic.replication_factor)}",
         f"min ISR {number(topic.settings.min_isr)}",
-        f"size {size}",
+        f"local size {size}" if topic.settings.is_tiered else f"size {size}",
         *_retention_labels(topic),
     )
     traffic = (_throughput_line(topic, look),) if look.rates is not EMPTY_RATES else ()

@@ -131,6 +131,8 @@ def _healthy_title(topic: Topic, last_writes: LastWrites) -> Iterator[TextRun]:
     if has_dead_letter_name(topic.name):
         yield TextRun("  dead-letter topic", Tone.ACCENT)
     parts = [counted(topic.partition_count, "partition")]
+    if topic.settings.is_tiered:
+        parts.append("tiered (SIZE is local)")
     if (at := last_writes.at_ms.get(topic.name)) is not None:
         parts.append(f"last write {last_writes.times.short(at / 1_000, last_writes.now)}")
     if (retention := retention_label(topic)) != UNKNOWN:
