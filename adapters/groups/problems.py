@@ -272,6 +272,9 @@ def _abandoned_group_problems(detail: GroupDetail, parts: Sequence[GroupPartitio
 
     The age of its next record does not show when it stopped.
     """
+    is_recent = detail.stopped_at is not None and (detail.read_at or 0.0) - detail.stopped_at < FAR_BEHIND_S
+    if is_recent and detail.manned_at is None:
+        return  # A consumer that assigns its own partitions commits without ever joining.
     if max(map(unread_s, parts), default=0.0) >= INACTIVE_S:
         since = None if has_members(detail) else detail.manned_at or detail.stopped_at
         yield _build_problem(ProblemKind.GROUP_BEHIND, Severity.NOTE, detail, since)

@@ -92,7 +92,7 @@ def test_causes_counts_and_targets_by_the_headers_of_spring_quarkus_and_streams(
     ran = real.ktui("dlq", "send-back", dlq, "--wait", "0", "--execute")
     assert ran.returncode == 0, ran.stderr
     assert (
-        f"group {group} (not running) reads {first} and will receive these 5 records a second time."
+        f"group {group} (no members) reads {first} and will receive these 5 records a second time."
         in ran.stderr
     )
     for name in writers:

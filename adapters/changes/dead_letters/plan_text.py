@@ -197,8 +197,8 @@ def _consumer_warnings(
 
 
 def _format_groups(groups: Sequence[ReadingGroup]) -> str:
-    """Return a phrase such as "Consumer groups billing, audit (not running)"."""
-    names = ", ".join(group.group if group.members else f"{group.group} (not running)" for group in groups)
+    """Return a phrase such as "Consumer groups billing, audit (no members)"."""
+    names = ", ".join(group.group if group.members else f"{group.group} (no members)" for group in groups)
     return f"Consumer group {names}" if len(groups) == 1 else f"Consumer groups {names}"
 
 

@@ -5,10 +5,18 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.recent_commits import (
+    format_commit_age,
+    read_commit_age,
+    unknown_commits_text,
+)
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
 from ktui.adapters.client.connections.codec import ApiKey
@@ -30,6 +38,10 @@ from ktui.frozen import frozen
 _MAX_NAMED_GROUPS: Final = 3
 _MAX_DESCRIBED_GROUPS: Final = 50
 """The maximum number of groups described per coordinator. Groups with members come first."""
+_MAX_COMMIT_LOGS: Final = 20
+"""The maximum number of empty groups whose recent commits are read. Those with the least lag come first."""
+_TIMEOUT_SHARE: Final = 0.3
+"""The share of the connection's timeout that a plan may wait for the groups."""
 
 
 @frozen
@@ -41,6 +53,12 @@ class ReadingGroup:
     """The number of members assigned to the topic. A member whose assignment is not reported counts too."""
     lag: int | None
     """The lag on the topic, or None if it is unknown, nothing is committed, or an offset is beyond the end."""
+    commit_age_s: float | Unknown | None = None
+    """The age of a recent commit that no member made, or None if there is none. See `with_recent_commits`."""
+
+    @property
+    def is_active(self) -> bool:
+        return bool(self.members) or isinstance(self.commit_age_s, float)
 
 
 async def find_consuming_groups(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
@@ -81,6 +99,27 @@ async def consuming_groups_before_deletion(
     return readers
 
 
+async def with_recent_commits(
+    admin: AdminClient, topic: str, readers: Sequence[ReadingGroup]
+) -> tuple[ReadingGroup, ...]:
+    """Return the groups with `commit_age_s` filled in for those that have no members on the topic."""
+    empty = sorted((one for one in readers if not one.members), key=lambda one: one.lag or 0)
+    names = [reader.group for reader in empty[:_MAX_COMMIT_LOGS]]
+    ages = await asyncio.gather(*(read_commit_age(admin, name, (topic,)) for name in names))
+    by_name = dict(zip(names, ages, strict=True))
+    return tuple(
+        one if one.members else replace(one, commit_age_s=by_name.get(one.group, UNKNOWN)) for one in readers
+    )
+
+
+async def read_consumer_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
+    """Return the warnings about a topic's consumers before its records are deleted."""
+    within_s = max(BEST_EFFORT_TIMEOUT_S, _TIMEOUT_SHARE * context.target.timeout_s)
+    found = await best_effort(consuming_groups_before_deletion(context.admin, topic), within_s=within_s)
+    readers = None if found is UNKNOWN else await with_recent_commits(context.admin, topic.name, found)
+    return tuple(consumer_warnings(readers))
+
+
 def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     """Yield a warning that names the active groups, or says that they are unknown if `readers` is None."""
     if readers is None:
@@ -89,17 +128,22 @@ def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
             "is offline."
         )
         return
-    live = [reader for reader in readers if reader.members]
-    if not live:
-        return
-    shown = ", ".join(_describe_group(reader) for reader in live[:_MAX_NAMED_GROUPS])
-    more = f" and {len(live) - _MAX_NAMED_GROUPS} more" if len(live) > _MAX_NAMED_GROUPS else ""
-    yield f"This topic is being consumed by {shown}{more}."
+    if active := [_describe_group(reader) for reader in readers if reader.is_active]:
+        yield f"This topic is being consumed by {_first_groups(active)}."
+    if unknown := [reader.group for reader in readers if reader.commit_age_s is UNKNOWN]:
+        yield unknown_commits_text(_first_groups(unknown))
+
+
+def _first_groups(groups: Sequence[str]) -> str:
+    more = f" and {len(groups) - _MAX_NAMED_GROUPS} more" if len(groups) > _MAX_NAMED_GROUPS else ""
+    return ", ".join(groups[:_MAX_NAMED_GROUPS]) + more
 
 
 def _describe_group(reader: ReadingGroup) -> str:
     """Return a group's name with its member count and lag."""
     lag = "" if reader.lag is None else f", lag {reader.lag:,}"
+    if isinstance(reader.commit_age_s, float):
+        return f"{reader.group} (no members, but {format_commit_age(reader.commit_age_s)}{lag})"
     return f"{reader.group} ({format_count(reader.members, 'member')}{lag})"
 
 

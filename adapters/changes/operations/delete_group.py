@@ -25,6 +25,7 @@ from ktui.adapters.changes.groups.coordinators import (
     require_group,
     search_groups,
 )
+from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.refusals import refusal_error
@@ -120,6 +121,7 @@ async def draft_deletion(admin: AdminClient, change: DeleteGroup, state: Current
         replace(change, topics=topics),
         request=f"DeleteGroups: {change.group}",
         undo=_undo_text(state),
+        warnings=await overwrite_warnings(admin, state, topics),
         facts=(summary, *topics[:20]),
         receiver=state.coordinator_text,
     )

@@ -16,6 +16,7 @@ from ktui.adapters.changes.groups.coordinators import (
     require_group,
 )
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
+from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.topic_checks import format_count
@@ -99,6 +100,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             undo="Restore the previous offsets with `ktui group reset`. The plan and the audit log list those "
             "offsets.",
             facts=tuple(f"{topic} {index}   {offset:,} → none" for topic, index, offset in chosen[:200]),
+            warnings=await overwrite_warnings(context.admin, state, change.topics),
             receiver=state.coordinator_text,
         )
 

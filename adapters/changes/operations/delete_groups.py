@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Collection, Mapping
 from typing import Final
 
@@ -93,15 +94,14 @@ class DeleteGroupsOperation(Operation[DeleteGroups]):
 
     async def plan(self, context: PlanContext, change: DeleteGroups) -> PlanDraft:
         states = await require_groups(context.admin, change.names)
-        drafts = [
-            await draft_deletion(context.admin, deletion, state)
-            for deletion, state in zip(change.groups, states, strict=True)
-        ]
+        pairs = zip(change.groups, states, strict=True)
+        drafts = await asyncio.gather(*(draft_deletion(context.admin, *pair) for pair in pairs))
         return PlanDraft(
             DeleteGroups(tuple(draft.change for draft in drafts if isinstance(draft.change, DeleteGroup))),
             request=f"DeleteGroups: {len(drafts)} groups, one request each",
             undo="not possible. The committed offsets are deleted with the groups.",
             facts=tuple(map(_plan_line, change.names, drafts)),
+            warnings=tuple(warning for draft in drafts for warning in draft.warnings),
             receiver="the coordinator of each group",
         )
 

@@ -28,6 +28,7 @@ from ktui.adapters.changes.groups.partition_reads import (
     require_timestamps,
     summarize_record,
 )
+from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.groups.reset_change import (
     RESET_FIELDS,
     TARGETS_WITH_VALUE,
@@ -158,6 +159,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         )
         if not change.only and await may_have_hidden_offsets(context.admin, state):
             warnings.append(_HIDDEN_OFFSETS_WARNING)
+        running = await overwrite_warnings(context.admin, state, {topic for topic, _ in keys})
         stays = {key: offset for key, offset in targets.offsets.items() if state.offsets.get(key) == offset}
         positions = {(move.topic, move.index): move.after for move in moves[:_MAX_PLAN_LINES]}
         describe = partial(
@@ -173,7 +175,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             replace(change, moves=moves, stays=stays),
             request=f"OffsetCommit: {change.group}, {format_count(len(moves), 'partition')}",
             undo=_NEW_GROUP_UNDO if state.is_new else _UNDO,
-            warnings=(*_leading_warnings(change, state), *skipped, *warnings, *targets.warnings),
+            warnings=(*_leading_warnings(change, state), *skipped, *running, *warnings, *targets.warnings),
             facts=tuple(_plan_lines(moves, targets.ends, len(keys), unread)),
             receiver=state.coordinator_text,
         )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Mapping, Sequence
+from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.batches.record_batch import RecordBatch
@@ -54,11 +55,23 @@ async def read_group_log(
     `topics` maps topic IDs to names, for assignments under the newer protocols. Failures are reported in the
     result rather than raised as AdapterError. Nothing is joined, committed or created.
     """
+    return await read_log_with(KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S), group, topics or {}, limits)
+
+
+async def read_log_with(
+    client: KafkaClient,
+    group: str,
+    topics: Mapping[bytes, str],
+    limits: ReadLimits,
+    *,
+    window_ms: float = inf,
+) -> GroupLog:
+    """Read a group's log like `read_group_log`, but stop once the last `window_ms` are covered."""
     try:
-        location = await _locate_group_log(pool, group)
+        location = await _locate_group_log(client, group)
         reader = _BackwardReader(group, location, limits)
-        await reader.run()
-        return await reader.result(topics or {})
+        await reader.run(_now_ms() - window_ms)
+        return await reader.result(topics)
     except AdapterError as error:
         is_denied = isinstance(error, AuthorizationError)
         return GroupLog(group, read_at=_now_ms(), reason=str(error), is_denied=is_denied)
@@ -73,11 +86,9 @@ class _LogLocation(NamedTuple):
     end: int
 
 
-async def _locate_group_log(pool: BrokerPool, group: str) -> _LogLocation:
+async def _locate_group_log(client: KafkaClient, group: str) -> _LogLocation:
     """Find the partition of `__consumer_offsets` that stores the group, and its offset range."""
-    reader = await PartitionReader.open(
-        KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S), OFFSETS_TOPIC, read_committed=False
-    )
+    reader = await PartitionReader.open(client, OFFSETS_TOPIC, read_committed=False)
     if not reader.partitions:
         raise unknown_topic(OFFSETS_TOPIC)
     index = partition_of(group, len(reader.partitions))
@@ -98,11 +109,11 @@ class _BackwardReader:
         self._bytes = 0
         self._reason: str | None = None
 
-    async def run(self) -> None:
-        """Read backwards until the start of the log or a limit is reached."""
+    async def run(self, since_ms: float) -> None:
+        """Read backwards until the start of the log, the time `since_ms` or a limit is reached."""
         until = time.monotonic() + self._limits.most_s
         scan, start = self._scan, self._location.start
-        while scan.position > start:
+        while scan.position > start and (scan.whole_from is None or scan.whole_from > since_ms):
             if self._bytes >= self._limits.most_bytes:
                 self._reason = (
                     f"only the newest {self._limits.most_bytes / (1 << 20):g} MiB of the log were read"

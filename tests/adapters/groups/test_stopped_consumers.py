@@ -140,7 +140,11 @@ def test_the_limit_of_a_batch_job_applies(left_s: float, behind_s: float, is_pro
 
 def test_a_stopped_group_is_not_dated_by_its_next_record() -> None:
     assert [one.since for one in found(empty(None))] == [None]
-    assert [one.since for one in found(replace(empty(None), stopped_at=NOW - 20))] == [NOW - 20]
+    assert [one.since for one in found(replace(empty(None), stopped_at=NOW - 400))] == [NOW - 400]
+
+
+def test_a_group_that_commits_without_members_has_not_stopped() -> None:
+    assert not found(replace(empty(None), stopped_at=NOW - 9))
 
 
 def test_the_log_of_a_stopped_group_is_read_once_and_after_those_of_stuck_groups() -> None:
