@@ -160,6 +160,8 @@ class Confirmation:
     expected: str = ""
     aliases: tuple[str, ...] = ()
     """Older wordings that are still accepted, because scripts pass them."""
+    is_prompted: bool = False
+    """Whether a command on a terminal waits for the yes. In a script, running the command is still enough."""
 
     @staticmethod
     def name(expected: str) -> Confirmation:
@@ -192,3 +194,4 @@ class Confirmation:
 
 NO_CONFIRMATION: Final = Confirmation(ConfirmKind.NONE)
 YES: Final = Confirmation(ConfirmKind.YES, "yes")
+PROMPTED_YES: Final = Confirmation(ConfirmKind.YES, "yes", is_prompted=True)

@@ -53,7 +53,13 @@ from ktui.frozen import frozen
 
 _DELETED_TOPICS_DIRECTORY: Final = "deleted-topics"
 _DECIDED_BY_PLAN: Final = frozenset(
-    {GuardName.PERMISSION, GuardName.UPGRADE_BLOCKER, GuardName.UNFINISHED_BALANCE, GuardName.MIN_ISR}
+    {
+        GuardName.PERMISSION,
+        GuardName.UPGRADE_BLOCKER,
+        GuardName.UNFINISHED_BALANCE,
+        GuardName.MIN_ISR,
+        GuardName.TIERED_STORAGE,
+    }
 )
 
 

@@ -34,6 +34,7 @@ class GuardName(StrEnum):
     PERMISSION = "no-permission"
     UPGRADE_BLOCKER = "upgrade-blocker"
     UNFINISHED_BALANCE = "unfinished-balance"
+    TIERED_STORAGE = "tiered-storage"
     MIN_ISR = "below-min-isr"
     NAME = "name-not-confirmed"
     NOT_HANGING = "not-hanging"

@@ -39,6 +39,8 @@ class DeleteTopic(Change):
 
     name: str
     topic_id: bytes | None = None
+    ignores_tiered_storage: bool = False
+    """Whether the topic may be the index of tiered storage."""
 
 
 def validate_create_topic(spec: CreateTopic) -> None:

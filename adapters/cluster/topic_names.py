@@ -15,6 +15,8 @@ MAX_LENGTH: Final = 249
 OFFSETS_TOPIC: Final = "__consumer_offsets"
 TRANSACTION_TOPIC: Final = "__transaction_state"
 SHARE_STATE_TOPIC: Final = "__share_group_state"
+REMOTE_METADATA_TOPIC: Final = "__remote_log_metadata"
+"""The index of tiered storage. Brokers treat it as an ordinary topic."""
 INTERNAL_TOPICS: Final = frozenset(
     {OFFSETS_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC, "__cluster_metadata"}
 )

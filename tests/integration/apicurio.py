@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
-import os
-import shutil
 import subprocess
 import tarfile
-import tempfile
 import urllib.error
 import urllib.request
 from collections.abc import Iterator, Sequence
@@ -16,15 +12,12 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from jgo.config import GlobalSettings
-from jgo.maven import MavenContext, PythonResolver
-
-from ktui.adapters.sandbox.artifacts.downloads import jar_cache_dir, use_system_ca_bundle
 from ktui.adapters.sandbox.artifacts.java import find_java
-from ktui.adapters.sandbox.nodes.lock_files import locked
+from ktui.adapters.sandbox.locked_jars import LockedJar
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.spec import HOST
 from tests.support.clients.independent import wait_until
+from tests.support.programs.maven import cached_artifact
 
 GROUP: Final = "io.apicurio"
 ARTIFACT: Final = "apicurio-registry-app"
@@ -67,7 +60,9 @@ class Apicurio:
 @contextmanager
 def apicurio(folder: Path) -> Iterator[Apicurio]:
     """Runs meanwhile; `folder` gets its files and its log."""
-    with tarfile.open(_archive()) as archive:
+    with tarfile.open(
+        cached_artifact(LockedJar(GROUP, ARTIFACT, VERSION, SHA256), "all", "tar.gz")
+    ) as archive:
         archive.extractall(folder, filter="data")
     (port,) = claim_ports(folder, 1)
     registry = Apicurio(port)
@@ -90,34 +85,3 @@ def apicurio(folder: Path) -> Iterator[Apicurio]:
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()
-
-
-def _archive() -> Path:
-    """From the cache of the sandbox, or downloaded as its jars are, and checked."""
-    folder = jar_cache_dir() / Path(*GROUP.split(".")) / ARTIFACT / VERSION
-    kept = folder / f"{ARTIFACT}-{VERSION}-all.tar.gz"
-    folder.mkdir(parents=True, exist_ok=True)
-    with locked(folder / ".lock"):
-        if not _is_whole(kept):
-            with tempfile.TemporaryDirectory(dir=folder) as incoming:
-                came = _downloaded(Path(incoming))
-                assert _is_whole(came), "what came is another file (sha256 differs)"
-                shutil.move(came, kept)
-    return kept
-
-
-def _downloaded(incoming: Path) -> Path:
-    settings = GlobalSettings.load()
-    use_system_ca_bundle(os.environ)
-    context = MavenContext(resolver=PythonResolver(), repo_cache=incoming, timeout=30)
-    context.remote_repos.update(settings.repositories)
-    found = context.project(GROUP, ARTIFACT).at_version(VERSION).artifact("all", "tar.gz")
-    return Path(found.resolve())
-
-
-def _is_whole(path: Path) -> bool:
-    try:
-        with path.open("rb") as file:
-            return hashlib.file_digest(file, "sha256").hexdigest() == SHA256
-    except FileNotFoundError:
-        return False

@@ -51,7 +51,7 @@ SHARDS: Final = {
     "watch": integration("watch_*"),
     "sandbox": integration("first_run manners sandbox* twelve_jobs"),
     "upgrade": integration("upgrade*"),
-    "review": integration("topic_review"),
+    "review": integration("config_risks data_loss topic_review"),
     "versions": integration("versions"),
     "compatible": integration("kfake"),
     "soak": integration("busy_cluster record_long"),

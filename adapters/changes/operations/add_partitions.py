@@ -9,6 +9,7 @@ from collections.abc import Mapping
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
+    PROMPTED_YES,
     YES,
     Change,
     ChangeSubject,
@@ -23,6 +24,7 @@ from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
 from ktui.adapters.changes.waiting import wait_for_creation
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -98,7 +100,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         return ChangeSubject.topics(change.topic)
 
     def confirmation(self, change: AddPartitions) -> Confirmation:
-        return YES
+        return PROMPTED_YES if remote_metadata_warnings(change.topic) else YES
 
     def command_args(self, change: AddPartitions) -> tuple[str, ...]:
         return ("topic", "alter", Positional(change.topic), *_partition_args(change))
@@ -133,7 +135,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             request=f"CreatePartitions: {change.topic}, from {current:,} to {format_count(change.count, 'partition')}",
             undo="not possible. Partitions cannot be removed.",
             facts=(f"partitions   {current:,} → {change.count:,}",),
-            warnings=(_KEY_MAPPING_WARNING,),
+            warnings=(*remote_metadata_warnings(topic.name), _KEY_MAPPING_WARNING),
             impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
         )
 

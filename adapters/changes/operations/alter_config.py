@@ -9,6 +9,7 @@ from functools import partial
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
+    PROMPTED_YES,
     YES,
     Change,
     ChangeSubject,
@@ -25,6 +26,7 @@ from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS
 from ktui.adapters.changes.refusals import broker_message_suffix, refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
+from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE, ConfigWarning, config_warnings
 from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,
     ConfigOwner,
@@ -34,37 +36,24 @@ from ktui.adapters.changes.topics.configs import (
     normalize_config_value,
     read_configs,
 )
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
+from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.frozen import frozen
 
-_RISK_WARNINGS = {
-    "cleanup.policy": "Changing the cleanup policy may permanently delete or compact old records.",
-    "retention.ms": "Records older than the new limit will be permanently deleted.",
-    "retention.bytes": "The oldest records beyond the new size limit will be permanently deleted.",
-    "min.insync.replicas": "Writes with acks=all will be rejected whenever the ISR is smaller than this value.",
-    "unclean.leader.election.enable": "An unclean leader election can lose acknowledged records.",
-    "max.message.bytes": "Larger records will be rejected. Consumers must be able to fetch records of this size.",
-}
-_RETENTION_KEYS = frozenset({"retention.ms", "retention.bytes"})
-_HARMLESS_VALUES = {"retention.ms": "-1", "retention.bytes": "-1", "unclean.leader.election.enable": "false"}
+_BUILT_IN_DEFAULTS = dict.fromkeys(
+    (REMOTE_STORAGE, "remote.log.delete.on.disable", "remote.log.copy.disable"), "false"
+)
+"""The values that these topic configs revert to, because they inherit from no broker config."""
 _NormalizedValue = tuple[str | Decimal, ...] | None
 """A config value as normalized by `normalize_config_value`, or None if the value is inherited."""
-
-
-def _topic_config_name(key: str) -> str:
-    """Return the topic-level name of a broker config that provides a default for topics."""
-    if key == "message.max.bytes":
-        return "max.message.bytes"
-    return BROKER_NAMES[key][0] if key in BROKER_NAMES else key
 
 
 @frozen
@@ -82,6 +71,8 @@ class AlterConfig(Change):
     """The keys whose values must never be shown or logged. Set during planning."""
     new_secrets: frozenset[str] = frozenset()
     """The secret keys that had no override before the change."""
+    endangers_remote_records: bool = False
+    """Whether records in tiered storage can be lost. Set during planning."""
 
 
 class AlterConfigOperation(Operation[AlterConfig]):
@@ -125,7 +116,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
         return use.rights[0].requirements_for((change.owner.name,))
 
     def confirmation(self, change: AlterConfig) -> Confirmation:
-        return YES
+        return PROMPTED_YES if change.endangers_remote_records else YES
 
     def command_args(self, change: AlterConfig) -> tuple[str, ...]:
         return config_command_args(change.owner.option_args, change)
@@ -194,15 +185,15 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
     change = replace(change, secret_keys=secret, new_secrets=new)
     _check_keys_are_writable(change, current)
+    risks = _find_risks(change, known)
+    is_index = owner.name == REMOTE_METADATA_TOPIC
+    endangers = any(risk.key == REMOTE_STORAGE or (is_index and risk.removes_records) for risk in risks)
     draft = PlanDraft(
-        change,
+        replace(change, endangers_remote_records=endangers),
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
         undo=_undo_text(change, current),
         facts=tuple(_diff_lines(change, known)),
-        warnings=(
-            *_plan_warnings(change, current),
-            *_protected_topic_warnings(change, context.target.protected_topics),
-        ),
+        warnings=tuple(_plan_warnings(change, current, risks, context.target.protected_topics)),
         receiver=owner.text if owner.subject.kind is SubjectKind.BROKER else None,
         impact=impact,
     )
@@ -340,70 +331,43 @@ def _format_old_value(change: AlterConfig, value: ConfigValue | None) -> str:
     )
 
 
-def _plan_warnings(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> Iterator[str]:
+def _find_risks(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list[ConfigWarning]:
+    """Return the risks of the configs that will change."""
+    own_source = change.owner.own_source
+    # Without a cluster-wide default, each broker may have a different value.
+    values = {
+        key: value.value
+        for key, value in current.items()
+        if change.owner.name != ALL_BROKERS or value.source is own_source
+    }
+    deleted = {
+        key: _BUILT_IN_DEFAULTS.get(key)
+        for key in change.deletes
+        if key not in current or current[key].source is own_source
+    }
+    return config_warnings(values, {**change.sets, **deleted})
+
+
+def _plan_warnings(
+    change: AlterConfig,
+    current: Mapping[str, ConfigValue] | None,
+    risks: Sequence[ConfigWarning],
+    protected: Sequence[str],
+) -> Iterator[str]:
     """Yield warnings about unreadable configs, risky new values and deletions that have no effect."""
     if current is None:
         yield "The current configs are unknown: DescribeConfigs was denied, returned no configs or got no response."
-    for key in (*change.sets, *change.deletes):
-        name = _topic_config_name(key)
-        is_harmless = (name in _HARMLESS_VALUES and change.sets.get(key) == _HARMLESS_VALUES[name]) or (
-            name in _RETENTION_KEYS
-            and (_is_compact_only(change, current) or _retains_at_least_as_much(change, key, current))
-        )
-        if name in _RISK_WARNINGS and not is_harmless:
-            yield f"{key}: {_retention_warning(key, change.sets.get(key)) or _RISK_WARNINGS[name]}"
+    for text in dict.fromkeys(risk.text for risk in risks):
+        yield f"{', '.join(risk.key for risk in risks if risk.text == text)}: {text}"
     for key in change.deletes:
         value = (current or {}).get(key)
         if value is not None and value.source is not change.owner.own_source:
             yield f"{key} has no override to remove, so it will not change."
-
-
-def _protected_topic_warnings(change: AlterConfig, patterns: Sequence[str]) -> Iterator[str]:
-    """Warn if a broker's retention or cleanup config would also affect protected topics.
-
-    The protected-topic guard does not check broker-level defaults.
-    """
-    names = {_topic_config_name(key) for key in (*change.sets, *change.deletes)}
-    is_broker_config = change.owner.kind is ConfigResourceType.BROKER
-    if patterns and is_broker_config and names & {*_RETENTION_KEYS, "cleanup.policy"}:
-        topics = ", ".join(patterns)
-        yield f"This also applies to protected topics ({topics}) that do not override this config."
-
-
-def _retention_warning(key: str, value: str | None) -> str | None:
-    """Return a warning that spells out a new retention limit, or None if the value is not one.
-
-    This shows a user who types 7 for a week that it means 7 ms.
-    """
-    name, factor = BROKER_NAMES.get(key, (key, 1))
-    if value is None or not (value.isascii() and value.isdigit()) or name not in _RETENTION_KEYS:
-        return None
-    if name == "retention.ms":
-        return f"Records older than {format_exact_duration(int(value) * factor)} will be permanently deleted."
-    return f"The oldest records beyond {int(value):,} bytes per partition will be permanently deleted."
-
-
-def _retains_at_least_as_much(
-    change: AlterConfig, key: str, current: Mapping[str, ConfigValue] | None
-) -> bool:
-    """Return whether the new retention limit is known to be no lower than the current one.
-
-    Without a cluster-wide default, each broker has its own limit, so the result is False.
-    """
-    value = (current or {}).get(key)
-    if value is None or (change.owner.name == ALL_BROKERS and value.source is not change.owner.own_source):
-        return False
-    old, new = value.value or "", change.sets.get(key, "")
-    return old.isdecimal() and new.isdecimal() and Decimal(new) >= Decimal(old)
-
-
-def _is_compact_only(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> bool:
-    """Return whether the change targets a topic that is compacted only, so that retention limits delete nothing."""
-    policy = (current or {}).get("cleanup.policy")
-    if change.owner.kind is not ConfigResourceType.TOPIC or policy is None:
-        return False
-    is_changed = "cleanup.policy" in (*change.sets, *change.deletes)
-    return not is_changed and "delete" not in (policy.value or "")
+    if any(risk.removes_records for risk in risks):
+        yield from remote_metadata_warnings(change.owner.name)
+        # The protected-topic guard does not check broker-level defaults.
+        if protected and change.owner.kind is ConfigResourceType.BROKER:
+            yield f"This also applies to protected topics ({', '.join(protected)}) that do not override this config."
 
 
 def _undo_text(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> str:

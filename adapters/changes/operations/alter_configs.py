@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
+    PROMPTED_YES,
     YES,
     Change,
     ChangeSubject,
@@ -103,7 +104,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         return ChangeSubject.topics(*_topic_names(change.topics))
 
     def confirmation(self, change: AlterConfigs) -> Confirmation:
-        return YES
+        return PROMPTED_YES if any(topic.endangers_remote_records for topic in change.topics) else YES
 
     def command_args(self, change: AlterConfigs) -> tuple[str, ...]:
         return _command_args(change.topics, change.topics[0])

@@ -24,6 +24,7 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_t
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
 from ktui.adapters.client.client import all_values, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -167,7 +168,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             undo="not possible. Deleted records cannot be recovered.",
             receiver="the leader of each partition",
             facts=tuple(_plan_lines(bounds)),
-            warnings=tuple(_plan_warnings(change, bounds)),
+            warnings=(*remote_metadata_warnings(topic.name), *_plan_warnings(change, bounds)),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
         )
 

@@ -17,7 +17,9 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.groups.readers import consumer_warnings, consuming_groups_before_deletion
+from ktui.adapters.changes.groups.readers import (
+    read_consumer_warnings,
+)
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
@@ -28,6 +30,7 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.adapters.changes.topics.last_write import fetch_last_write
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges, total_offset_span
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_refusals, remote_metadata_warnings
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
 from ktui.adapters.changes.waiting import DeletionStatus, wait_for_deletion
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -63,7 +66,8 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return Confirmation.name(change.name)
 
     def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
-        return ("topic", "delete", Positional(change.name), "--confirm", change.name)
+        override = ("--ignore-tiered-storage",) if change.ignores_tiered_storage else ()
+        return ("topic", "delete", Positional(change.name), *override, "--confirm", change.name)
 
     def kafka_command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         """Return the equivalent `kafka-topics.sh` command, which deletes by name and never by ID."""
@@ -71,13 +75,13 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
         topic = await require_topic(context.admin, change.name, change.topic_id)
-        overrides, defaults, size, last_write_ms, ranges, readers = await asyncio.gather(
+        overrides, defaults, size, last_write_ms, ranges, consumers = await asyncio.gather(
             best_effort(context.admin.overrides(topic.name)),
             best_effort(context.admin.defaults()),
             best_effort(context.admin.bytes_on_disk(topic)),
             best_effort(fetch_last_write(context.admin, topic)),
             best_effort(fetch_offset_ranges(context.admin, topic)),
-            best_effort(consuming_groups_before_deletion(context.admin, topic)),
+            read_consumer_warnings(context, topic),
         )
         overrides = unknown_to_none(overrides)
         definition = topic_definition(topic, overrides)
@@ -86,12 +90,13 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         known_id = topic_id_text(topic.id)
         method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
         return PlanDraft(
-            DeleteTopic(topic.name, topic.id),
+            DeleteTopic(topic.name, topic.id, change.ignores_tiered_storage),
             request=f"DeleteTopics: {topic.name}, {method}",
             undo="Deleted records cannot be recovered. To recreate the topic without them, run: "
             f"{format_create_command(definition.as_spec(), context.target)}",
             warnings=(
-                *consumer_warnings(unknown_to_none(readers)),
+                *remote_metadata_warnings(topic.name),
+                *consumers,
                 *delete_warnings(
                     topic,
                     context.identity,
@@ -111,6 +116,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
                 offsets=offsets,
             ),
             definitions=(definition,),
+            refusals=() if change.ignores_tiered_storage else remote_metadata_refusals(topic.name),
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteTopic) -> Mapping[str, object]:

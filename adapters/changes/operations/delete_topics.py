@@ -112,6 +112,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
                 is_internal=any(impact.is_internal for impact in impacts),
             ),
             definitions=tuple(definition for draft in drafts for definition in draft.definitions),
+            refusals=tuple(refusal for draft in drafts for refusal in draft.refusals),
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteTopics) -> Mapping[str, object]:

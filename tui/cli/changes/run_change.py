@@ -121,6 +121,9 @@ async def obtain_confirmation(plan: ChangePlan, confirmed: str | None) -> str | 
     but there is no terminal.
     """
     confirmation = plan.confirmation
+    if confirmation.is_prompted and not plan.refusals and is_interactive():
+        answer = await prompt_line("Continue? [y/N] ") or ""
+        return confirmation.expected if answer.strip().lower() in ("y", "yes") else None
     if confirmation.kind in (ConfirmKind.NONE, ConfirmKind.YES) or plan.refusals:
         return confirmation.expected
     if confirmed is not None:

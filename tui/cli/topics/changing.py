@@ -31,12 +31,23 @@ from ktui.tui.text.sanitise import safe
 def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui topic delete` with the parsed command-line options in `given`."""
     run_command(
-        lambda: delete_topics(target, given["topics"], given[CONFIRMED], if_exists=given["if_exists"])
+        lambda: delete_topics(
+            target,
+            given["topics"],
+            given[CONFIRMED],
+            if_exists=given["if_exists"],
+            ignores_tiered_storage=given.get("ignore_tiered_storage", False),
+        )
     )
 
 
 async def delete_topics(
-    target: ConnectionConfig, names: Sequence[str], confirmed: Sequence[str], *, if_exists: bool = False
+    target: ConnectionConfig,
+    names: Sequence[str],
+    confirmed: Sequence[str],
+    *,
+    if_exists: bool = False,
+    ignores_tiered_storage: bool = False,
 ) -> int:
     """Plan and confirm the deletion of every topic, then delete them in turn and return the exit code.
 
@@ -48,7 +59,8 @@ async def delete_topics(
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.wait_until_reachable()
         operator = cluster.operator
-        plans = await _plan_deletions(operator, unique_names, if_exists=if_exists)
+        changes = [DeleteTopic(name, None, ignores_tiered_storage) for name in unique_names]
+        plans = await _plan_deletions(operator, changes, if_exists=if_exists)
         if target.is_dry_run:
             return report_dry_run([replace(plan, warnings=_warnings(plan)) for plan in plans])
         typed = {plan.name: await _get_confirmation(plan, confirmed) for plan in plans}
@@ -66,13 +78,13 @@ async def delete_topics(
 
 
 async def _plan_deletions(
-    executor: ChangeExecutor, names: Sequence[str], *, if_exists: bool
+    executor: ChangeExecutor, changes: Sequence[DeleteTopic], *, if_exists: bool
 ) -> list[ChangePlan]:
     """Plan the deletion of each topic. Raises TopicMissingError for a missing topic, unless `if_exists` is set."""
     plans = []
-    for name in names:
+    for change in changes:
         try:
-            plans.append(await executor.plan(DeleteTopic(name)))
+            plans.append(await executor.plan(change))
         except TopicMissingError as error:
             if not if_exists:
                 raise

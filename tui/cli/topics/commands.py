@@ -225,6 +225,11 @@ delete_topics = ChangeCommand(
             metavar="NAME",
             help="Confirm without a prompt by repeating the topic name (once per topic).",
         ),
+        click.Option(
+            ["--ignore-tiered-storage"],
+            is_flag=True,
+            help="Allow deleting __remote_log_metadata, which every tiered topic needs.",
+        ),
     ),
 )
 topic.add_command(_if_exists_option(delete_topics))

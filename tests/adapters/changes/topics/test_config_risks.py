@@ -1,0 +1,91 @@
+"""Which config changes get a warning, and which also get a question on a terminal."""
+
+from __future__ import annotations
+
+from unittest.mock import AsyncMock
+
+import pytest
+
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.operations.alter_configs import build_config_change
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.common.errors import GuardError
+from ktui.tui.cli.changes import run_change
+from tests.adapters.changes.audit_lines import Make
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+
+TOPIC, BROKER = ConfigOwner.topic("orders"), ConfigOwner.broker(1)
+TIERED = "remote.storage.enable"
+
+
+@pytest.mark.parametrize(
+    ("owner", "key", "old", "risky", "harmless"),
+    [
+        (TOPIC, TIERED, "true", "FALSE", " True"),
+        (TOPIC, "retention.bytes", "-1", "5000", "-1"),
+        (TOPIC, "segment.bytes", "2000000", "1048576", "3000000"),
+        (TOPIC, "segment.jitter.ms", "5", "6", "0"),
+        (TOPIC, "min.compaction.lag.ms", "1000", "0", "2000"),
+        (TOPIC, "min.cleanable.dirty.ratio", "0.5", "0.01", "0.9"),
+        (TOPIC, "message.timestamp.type", "LogAppendTime", "CreateTime", "LogAppendTime"),
+        (BROKER, "log.message.timestamp.before.max.ms", "1000", "1", "1001"),
+        (BROKER, "log.cleaner.delete.retention.ms", "1000", "1", "1000"),
+        (BROKER, "listener.name.client.max.connections", "100", "0", "200"),
+        (BROKER, "listener.name.ssl.ssl.client.auth", "none", "required", "none"),
+        (BROKER, "listener.name.client.scram-sha-256.sasl.jaas.config", "a", "b", "a"),
+    ],
+)
+async def test_a_risky_value_and_a_deletion_get_a_warning(
+    admin: FakeAdmin, operator_of: Make, owner: ConfigOwner, key: str, old: str, risky: str, harmless: str
+) -> None:
+    with_orders(admin)
+    LittleCluster(
+        admin, topics={"orders": {"cleanup.policy": "compact,delete", key: old}}, brokers={"1": {key: old}}
+    )
+    changes = (
+        AlterConfig(owner, {key: risky}),
+        AlterConfig(owner, deletes=(key,)),
+        AlterConfig(owner, {key: harmless}),
+    )
+    assert [len((await operator_of().plan(change)).warnings) for change in changes] == [1, 1, 0]
+
+
+@pytest.mark.parametrize("topics", [["orders"], ["others", "orders"]])
+@pytest.mark.parametrize(("is_terminal", "answer"), [(True, "n"), (True, None), (True, "Y"), (False, None)])
+async def test_only_a_terminal_is_asked_before_remote_records_are_deleted(
+    admin: FakeAdmin,
+    operator_of: Make,
+    monkeypatch: pytest.MonkeyPatch,
+    topics: list[str],
+    is_terminal: bool,
+    answer: str | None,
+) -> None:
+    with_orders(admin)
+    cluster = LittleCluster(admin, topics={"orders": {TIERED: "true"}, "others": {TIERED: "false"}})
+    monkeypatch.setattr(run_change, "is_interactive", lambda: is_terminal)
+    monkeypatch.setattr(run_change, "prompt_line", AsyncMock(return_value=answer))
+    change = build_config_change([*map(ConfigOwner.topic, topics)], {TIERED: "false"})
+    if is_terminal and answer != "Y":
+        with pytest.raises(GuardError):
+            await run_change.execute_change(operator_of(), change)
+        assert cluster.topics["orders"] == {TIERED: "true"}
+    else:
+        await run_change.execute_change(operator_of(), change)
+        assert cluster.topics["orders"] == {TIERED: "false"}
+
+
+async def test_deleting_the_index_of_tiered_storage_needs_the_override(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    index, operator = "__remote_log_metadata", operator_of()
+    with_orders(admin)
+    admin.put(index, ((1,),))
+    for change in (DeleteTopic(index), DeleteTopics((DeleteTopic("orders"), DeleteTopic(index)))):
+        plan = await operator.plan(change)
+        with pytest.raises(GuardError, match="tiered storage"):
+            await operator.apply(plan, typed=plan.confirmation.expected)
+    await operator.apply(await operator.plan(DeleteTopic(index, ignores_tiered_storage=True)), typed=index)
+    assert admin.topics.keys() == {"orders", "others"}

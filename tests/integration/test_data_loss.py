@@ -1,0 +1,219 @@
+"""Changes and advice that can lose records, on one broker with Kafka's `LocalTieredStorage`."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import time
+from collections.abc import Iterator
+from contextlib import closing
+from typing import Final
+
+import pytest
+from confluent_kafka import Consumer, TopicPartition
+
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.last_writes import fetch_last_writes
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.locked_jars import LockedJar
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.integration.real import Real
+from tests.integration.test_topic_review import DAY_S, HOUR_S, Json, Writer, findings
+from tests.support.clients.independent import wait_until
+from tests.support.live import target
+from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.maven import cached_artifact
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(600)]
+
+STORAGE: Final = LockedJar(
+    "org.apache.kafka",
+    "kafka-storage",
+    "4.4.0",
+    "ab62d0acf3ca64ba5cce7941c21c338d0399954b2c66c25efbf24a57241ff991",
+)
+INDEX: Final = "__remote_log_metadata"
+RECORDS: Final = 50
+MIB: Final = 1 << 20
+
+
+@pytest.fixture(scope="module")
+def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
+    properties = {
+        "remote.log.storage.system.enable": "true",
+        "remote.log.storage.manager.class.name": "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
+        "remote.log.storage.manager.class.path": str(cached_artifact(STORAGE, "test-fixtures")),
+        "remote.log.metadata.manager.listener.name": "PLAINTEXT",
+        "remote.log.manager.task.interval.ms": "1000",
+        "rsm.config.dir": str(tmp_path_factory.mktemp("remote")),
+        "rlmm.config.remote.log.metadata.topic.replication.factor": "1",
+        "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
+        "log.message.timestamp.after.max.ms": str(2**63 - 1),
+        "broker.session.timeout.ms": "30000",
+    }
+    directory = tmp_path_factory.mktemp("kafka")
+    spec = SandboxSpec(
+        SandboxMode.KRAFT, directory, 1, 1, properties, kafka_version=STORAGE.version, is_combined=True
+    )
+    sandbox = Sandbox(spec, is_guarded=True)
+    try:
+        sandbox.up()
+        yield Real.of(sandbox, tmp_path_factory.mktemp("state"))
+    finally:
+        sandbox.down(deletes_data=True, at_once=True)
+
+
+@pytest.fixture
+def topic() -> str:
+    return f"topic-{time.monotonic_ns()}"
+
+
+@pytest.fixture
+def tiered(real: Real, topic: str) -> str:
+    """A topic whose records are all in remote storage."""
+    Writer(real).topic(topic, {"remote.storage.enable": "true", "local.retention.ms": "1000"}, [0] * RECORDS)
+    (first_segment,) = (
+        path / f"{0:020}.log" for path in real.cluster.status().data_dir.glob(f"**/{topic}-0")
+    )
+    wait_until(lambda: not first_segment.exists(), 3 * SERVER_PATIENCE_S, "the local segment is deleted")
+    assert real.bounds(topic) == (0, RECORDS)
+    return topic
+
+
+def notes(real: Real, *arguments: str) -> str:
+    ran = real.ktui(*arguments, "--timeout", "60")
+    assert ran.returncode == 0, ran.stderr
+    return ran.stderr
+
+
+def review(real: Real, topic: str, kind: str) -> Json:
+    return findings(json.loads(real.done("topic", "review", "--json", topic)), topic)[kind]
+
+
+def follow(real: Real, finding: Json, *more: str) -> None:
+    _, *arguments, _, _ = shlex.split(finding["command"])
+    real.done(*arguments, *more)
+
+
+def start_after_retention(real: Real, topic: str) -> int:
+    wait_until(lambda: real.bounds(topic)[0], SERVER_PATIENCE_S, "retention deletes a segment")
+    return real.bounds(topic)[0]
+
+
+async def test_a_topic_in_remote_storage_does_not_look_empty(real: Real, tiered: str) -> None:
+    assert "local size 0" in real.done("topic", "describe", tiered)
+    async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
+        described = (await cluster.snapshot()).topics.get(tiered)
+        assert described is not None
+        assert (
+            None
+            not in (await fetch_last_writes(cluster.pool, [described], timeout_s=SERVER_PATIENCE_S)).values()
+        )
+        reader = PartitionReader(KafkaClient(cluster.pool), described, read_committed=True)
+        assert (await reader.fetch(0, 0, MIB)).next_offset == RECORDS
+
+
+def test_only_turning_tiered_storage_off_deletes_the_remote_records(real: Real, tiered: str) -> None:
+    change = ("config", "set", "--topic", tiered)
+    assert "deleted" not in notes(real, *change, "remote.log.copy.disable=true", "local.retention.ms=-2")
+    notes(real, *change, "remote.log.delete.on.disable=true")
+    deleting = notes(real, "config", "delete", "--topic", tiered, "remote.storage.enable", "--dry-run")
+    with real.consumer() as consumer:
+        consumer.assign([TopicPartition(tiered, 0, 0)])
+        assert [record.offset() for record in consumer.consume(RECORDS, SERVER_PATIENCE_S)] == [
+            *range(RECORDS)
+        ]
+    for warning in (deleting, notes(real, *change, "remote.storage.enable=false")):
+        assert "permanently deleted" in warning
+        assert "remote.log.copy.disable=true" in warning
+    assert start_after_retention(real, tiered) == RECORDS
+
+
+@pytest.mark.usefixtures("tiered")
+def test_the_index_of_tiered_storage_is_guarded(real: Real) -> None:
+    assert "tiered storage" in real.refused(3, "topic", "delete", INDEX, "--confirm", INDEX)
+    assert real.bounds(INDEX)[1] > 0
+    assert INDEX not in real.done("topic", "list", "--exclude-internal")
+    for change in (
+        f"config set --topic {INDEX} retention.ms=1h",
+        f"topic alter {INDEX} --partitions 2",
+        f"topic delete-records {INDEX} --before-offset 1",
+        f"topic delete {INDEX} --ignore-tiered-storage",
+    ):
+        warnings = notes(real, *change.split(), "--dry-run")
+        assert ("every tiered topic" in warnings, "blocked" in warnings) == (True, False), change
+
+
+def test_a_consumer_without_membership_is_in_use(real: Real, topic: str) -> None:
+    writer, job, left = Writer(real), f"job-{topic}", f"left-{topic}"
+    writer.topic(topic, ages_s=[2 * DAY_S] * RECORDS)
+    settings = {"bootstrap.servers": real.cluster.bootstrap_servers, "auto.offset.reset": "earliest"}
+    with closing(Consumer({**settings, "group.id": left})) as member:
+        member.subscribe([topic])
+        assert member.poll(SERVER_PATIENCE_S) is not None
+        member.commit(asynchronous=False)
+    writer.commit(job, topic, 10)
+    assert f"{job} has stopped" not in real.ktui("status", "--groups").stdout
+    deletion = notes(real, "topic", "delete", topic, "--dry-run")
+    assert (f"consumed by {job}" in deletion, left in deletion) == (True, False)
+    for change in (
+        f"reset {job} --to-earliest",
+        f"delete {job} {left}",
+        f"delete-offsets {job} --topic {topic}",
+    ):
+        warnings = notes(real, "group", *change.split(), "--dry-run")
+        assert ("will overwrite" in warnings, left in warnings) == (True, False), change
+
+
+def test_a_timestamp_two_hours_ahead_gets_no_advice_that_deletes(real: Real, topic: str) -> None:
+    Writer(real).topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, [0, -2.5 * HOUR_S, 0])
+    finding = review(real, topic, "future-timestamp")
+    assert (finding["command"], finding["reclaimable"]) == (None, False)
+    assert "at least 2h" in finding["evidence"]
+    assert "nothing to delete" in finding["fix"]
+
+
+def test_deleting_by_offset_frees_a_segment_with_a_future_timestamp(real: Real, topic: str) -> None:
+    writer = Writer(real)
+    writer.topic(topic, {"segment.bytes": str(MIB)}, [20 * DAY_S, -365 * DAY_S, *[20 * DAY_S] * 12_000])
+    writer.write(topic, [0] * 10)
+    finding = review(real, topic, "future-timestamp")
+    assert (finding["reclaimable"], "before its offset" in finding["fix"]) == (True, True)
+    real.done("topic", "delete-records", topic, "--before-offset", "12002", "--confirm", topic)
+    wait_until(
+        lambda: "ahead" not in real.done("topic", "review", topic), SERVER_PATIENCE_S, "the segment is gone"
+    )
+    assert real.bounds(topic) == (12_002, 12_012)
+
+
+def test_the_fix_for_long_segments_deletes_only_expired_records(real: Real, topic: str) -> None:
+    writer = Writer(real)
+    writer.topic(topic, {"retention.ms": str(HOUR_S * 1000)}, [*[3 * HOUR_S] * 9, HOUR_S - SERVER_PATIENCE_S])
+    follow(real, review(real, topic, "long-segments"))
+    wait_until(
+        lambda: real.client.settings(topic).get("segment.ms") == "3600000", SERVER_PATIENCE_S, "it is set"
+    )
+    writer.write(topic, [-SERVER_PATIENCE_S] * 10)
+    wait_until(lambda: real.bounds(topic)[0], 2 * SERVER_PATIENCE_S, "the first segment expires")
+    assert real.bounds(topic) == (10, 20)
+
+
+def test_the_fix_for_large_segments_keeps_what_retention_bytes_allows(real: Real, topic: str) -> None:
+    Writer(real).topic(topic, {"retention.bytes": str(MIB)})
+    real.produce(topic, 170, size=100_000)
+    follow(real, review(real, topic, "retention-bytes"))
+    real.produce(topic, 11, size=100_000)
+    assert start_after_retention(real, topic) == 170
+
+
+@pytest.mark.parametrize("kind", ["never-written", "idle"])
+def test_the_fix_for_an_unused_topic_deletes_only_that_topic(real: Real, topic: str, kind: str) -> None:
+    writer = Writer(real)
+    writer.topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, [40 * DAY_S] if kind == "idle" else [])
+    writer.topic(f"{topic}-2", ages_s=[0])
+    others = real.client.look().topics - {topic}
+    follow(real, review(real, topic, kind), "--confirm", topic)
+    assert real.client.look().topics == others
+    assert real.bounds(f"{topic}-2") == (0, 1)
