@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeGuard
 
 from ktui.adapters.client.batches.aborted import AbortedTransactionFilter
 from ktui.adapters.client.batches.record_batch import RecordBatch, parse_batches
@@ -30,6 +30,8 @@ MAX_THROTTLE_S: Final = 3.0
 """How long one fetch waits for a quota by default."""
 BRIEF_THROTTLE_S: Final = 1.0
 """How long to wait for a quota in reads that are optional or are repeated anyway."""
+_REMOTE_WAIT_MS: Final = 1_000
+"""Kafka 3.6 and 3.7 cancel a read from tiered storage when the fetch's maximum wait is over."""
 
 
 class OffsetOutOfRangeError(RequestError):
@@ -187,15 +189,15 @@ class Fetcher:
         self, offsets: Mapping[TopicPartition, int], partition_bytes: int, total_bytes: int
     ) -> dict[TopicPartition, RecordSet | AdapterError]:
         """Fetch from these offsets with one request per leader, and return a record set or an error for each."""
-        options = FetchOptions(0, total_bytes, self._read_committed)
 
         def entry(topic: str, indexes: Sequence[int]) -> TopicFetch:
             partitions = [PartitionFetch(index, offsets[topic, index], partition_bytes) for index in indexes]
             return TopicFetch(topic, self._ids[topic], partitions)
 
         async def send(
-            link: Link, led: Mapping[str, Sequence[int]]
+            link: Link, led: Mapping[str, Sequence[int]], wait_ms: int = 0
         ) -> dict[TopicPartition, RecordSet | AdapterError]:
+            options = FetchOptions(wait_ms, total_bytes, self._read_committed)
             data, parts = await self._fetch_within_quota(
                 link, [entry(*item) for item in led.items()], options
             )
@@ -206,6 +208,8 @@ class Fetcher:
             }
             if not any(part.end > part.start for part in parts.values()):
                 sets.update(await self._find_gaps(link, sets))
+                if not wait_ms and any(map(_expects_records, sets.values())):
+                    return await send(link, led, _REMOTE_WAIT_MS)
             return sets
 
         return await self._client.on_leaders(ApiKey.FETCH, offsets, send, self.leaders, retry=self._retry)
@@ -238,13 +242,7 @@ class Fetcher:
         is none. It also returns no records when tiered storage is slow or when it redirects to a follower, and
         that proves nothing.
         """
-        empty = {
-            partition: record_set
-            for partition, record_set in sets.items()
-            if isinstance(record_set, RecordSet)
-            and record_set.offset < record_set.readable_end
-            and record_set.header.preferred < 0
-        }
+        empty = {partition: result for partition, result in sets.items() if _expects_records(result)}
         if not empty:
             return {}
         offsets = {partition: record_set.offset for partition, record_set in empty.items()}
@@ -267,6 +265,15 @@ class Fetcher:
         visible = [batch for batch in batches if not aborted.hides(batch)]
         end = part.last_stable if self._read_committed and part.last_stable >= 0 else part.high_watermark
         return RecordSet(offset, data, batches, visible, part, end)
+
+
+def _expects_records(result: RecordSet | AdapterError) -> TypeGuard[RecordSet]:
+    """Return whether the leader served the fetch itself, and may have more records to return."""
+    return (
+        isinstance(result, RecordSet)
+        and result.next_offset < result.readable_end
+        and result.header.preferred < 0
+    )
 
 
 def _readable_range(

@@ -126,3 +126,11 @@ async def test_an_empty_partition_proves_nothing_if_another_one_filled_the_respo
     result = (await reader_of(cluster).fetch_many({0: 0, 1: 0}, 1, 1))[1]
     assert isinstance(result, RecordSet)
     assert result.next_offset == 0
+
+
+async def test_a_remote_offset_is_fetched_again_with_time_to_read_it(cluster: LogCluster) -> None:
+    """Kafka 3.6 and 3.7 use the fetch's maximum wait as the deadline for tiered storage."""
+    log = cluster.topics["t"][0]
+    log.append([(None, b"v")])
+    log.local_start, log.remote_read_s = 1, 0.3
+    assert await reads(RecordStream(reader_of(cluster), 0, range(1), fetch_bytes=100)) == [[0]]

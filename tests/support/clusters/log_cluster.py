@@ -54,7 +54,8 @@ class FakePartition:
     open_from: int | None = None
     aborted: list[range] = field(default_factory=list)
     local_start: int = 0
-    """Earlier offsets are in tiered storage, which is too slow: a fetch of them returns no records."""
+    """Earlier offsets are in tiered storage. A fetch of them returns no records unless it waits long enough."""
+    remote_read_s: float = float("inf")
 
     @property
     def high_watermark(self) -> int:
@@ -202,14 +203,15 @@ class LogCluster:
         (topic,) = request.topics
         name = next((name for name, id in self.topic_ids.items() if id == topic.topic_id.bytes), None)
         parts = [
-            {"partition_index": one.partition, **self._read(broker, name, one, request.isolation_level)}
+            {"partition_index": one.partition, **self._read(broker, name, one, request)}
             for one in topic.partitions
         ]
         if not any(part.get("records") or part.get("error_code") for part in parts):
             await asyncio.sleep(request.max_wait.total_seconds())
         return {"responses": [{"topic_id": topic.topic_id, "partitions": parts}]}
 
-    def _read(self, broker: int, name: str | None, wanted: Any, is_committed: int) -> Mapping[str, Any]:
+    def _read(self, broker: int, name: str | None, wanted: Any, request: Any) -> Mapping[str, Any]:
+        is_committed, wait_s = request.isolation_level, request.max_wait.total_seconds()
         if name is None:
             return {"error_code": ErrorCode.UNKNOWN_TOPIC_ID}
         log, offset = self.topics[name][wanted.partition], wanted.fetch_offset
@@ -229,7 +231,9 @@ class LogCluster:
             "aborted_transactions": [
                 {"producer_id": PRODUCER_ID, "first_offset": one.start} for one in aborted
             ],
-            "records": b"" if offset < log.local_start else _limit(batches, wanted.partition_max_bytes),
+            "records": b""
+            if offset < log.local_start and wait_s < log.remote_read_s
+            else _limit(batches, wanted.partition_max_bytes),
         }
 
 
