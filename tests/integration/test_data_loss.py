@@ -1,4 +1,4 @@
-"""Changes and advice that can lose records, on one broker with Kafka's `LocalTieredStorage`."""
+"""Changes and advice that can lose records or stop writes. Most run on one broker with Kafka's `LocalTieredStorage`."""
 
 from __future__ import annotations
 
@@ -7,10 +7,11 @@ import shlex
 import time
 from collections.abc import Iterator
 from contextlib import closing
+from pathlib import Path
 from typing import Final
 
 import pytest
-from confluent_kafka import Consumer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.reader import PartitionReader
@@ -100,6 +101,28 @@ def follow(real: Real, finding: Json, *more: str) -> None:
 def start_after_retention(real: Real, topic: str) -> int:
     wait_until(lambda: real.bounds(topic)[0], SERVER_PATIENCE_S, "retention deletes a segment")
     return real.bounds(topic)[0]
+
+
+def test_fewer_replicas_than_min_isr_are_refused_where_they_stop_writes(tmp_path: Path) -> None:
+    patient = {"broker.session.timeout.ms": "30000"}
+    spec = SandboxSpec(
+        SandboxMode.KRAFT, tmp_path / "kafka", 2, 1, patient, kafka_version="3.6.2", is_combined=True
+    )
+    sandbox = Sandbox(spec, is_guarded=True)
+    try:
+        sandbox.up()
+        old = Real.of(sandbox, tmp_path / "state")
+        old.client.create("orders", assignment=[[1, 2]], settings={"min.insync.replicas": "2"})
+        change = ("partition", "reassign", "--topic", "orders", "--replication-factor", "1", "--execute")
+        assert "min.insync.replicas" in old.refused(3, *change, "--timeout", "60")
+        assert "would always fail" in notes(old, *change, "--ignore-min-isr")
+        errors: list[KafkaError] = []
+        producer = Producer({"bootstrap.servers": sandbox.bootstrap_servers, "acks": "all", "retries": 0})
+        producer.produce("orders", b"x", on_delivery=lambda error, _: errors.append(error))
+        producer.flush(SERVER_PATIENCE_S)
+        assert [error.code() for error in errors] == [KafkaError.NOT_ENOUGH_REPLICAS]
+    finally:
+        sandbox.down(deletes_data=True, at_once=True)
 
 
 async def test_a_topic_in_remote_storage_does_not_look_empty(real: Real, tiered: str) -> None:
