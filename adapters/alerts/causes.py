@@ -37,6 +37,7 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.TASK_FAILED: 60,
     ProblemKind.HANGING_TRANSACTION: 60,
     ProblemKind.LATE_TRANSACTION: 60,
+    ProblemKind.BROKER_NOT_RESPONDING: 300,
     ProblemKind.UNDER_REPLICATED: 300,
     ProblemKind.DISK_FULL: 300,
     ProblemKind.INTERNAL_TOPIC_MISSING: 300,
@@ -241,6 +242,8 @@ def _has_subject_recovered(kind: str, subject: str | None, snapshot: ClusterSnap
         topic = None if subject is None else snapshot.topics.get(subject)
         return topic is None or not _may_have_class_or_worse(_PARTITION_KINDS[kind], topic.health)
     broker = next((candidate for candidate in snapshot.brokers if str(candidate.id) == subject), None)
+    if kind == ProblemKind.BROKER_NOT_RESPONDING and broker is not None:
+        return broker.state is not BrokerState.MISSING
     if kind in _BROKER_KINDS and broker is not None and broker.id in snapshot.shares:
         # Without min.insync.replicas, a broker that is still away may still be blocking writes.
         return broker.state is BrokerState.UP or not snapshot.topics.health.unjudged

@@ -192,6 +192,10 @@ class ControllerChanged:
     reason: str | None = None
     is_absent: bool = False
     """Whether the cluster has no controller, according to the nodes that should know."""
+    is_electing: bool = False
+    """Whether the quorum has no leader, but is not known to have lost its majority."""
+    leaderless_s: float = 0.0
+    """The time since the quorum's leader last responded, in the first report that there is none."""
 
 
 @frozen

@@ -62,6 +62,8 @@ class Broker:
     epoch: int | None = None
     """The broker epoch, which is unique per registration: a metadata log offset, or the czxid of the broker's znode.
     """
+    silent_since: float | None = None
+    """The time since which the broker has not responded to ktui, while the cluster still lists it as active."""
 
     @property
     def release(self) -> str | None:
@@ -312,6 +314,8 @@ class ClusterSnapshot:
     """The eligible leader replicas and the last known leader of each offline partition."""
     unclean_elections: UncleanByTopic = field(default_factory=dict)
     """The latest unclean election of each partition since ktui connected."""
+    reported_topics: TopicMap | None = None
+    """The topics as Kafka reports them, if they differ from `topics` by still listing missing brokers."""
 
     def broker(self, broker_id: int) -> Broker | None:
         return next((broker for broker in self.brokers if broker.id == broker_id), None)
@@ -348,6 +352,14 @@ class ClusterSnapshot:
         """Return the failure if `is_unanswered` only because ktui cannot authenticate. The cluster may be healthy."""
         found = (fault for fault in self.faults if (fault.what, fault.where) == NO_BROKER)
         return next((fault for fault in found if fault.is_authentication), None)
+
+    @property
+    def is_metadata_frozen(self) -> bool:
+        """Return whether there is no controller or no ZooKeeper, so that no leader or ISR can change."""
+        return self.has_no_controller or (
+            self.mode is not Mode.KRAFT
+            and any((fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks for fault in self.faults)
+        )
 
     @property
     def listener_fault(self) -> ReadFailure | None:

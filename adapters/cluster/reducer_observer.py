@@ -56,6 +56,9 @@ class ReducerObserver:
     def controller(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
         """Observe the controller, as the best source reports it."""
 
+    def leaderless(self, since: float) -> None:
+        """Observe that the quorum has had no leader since this time."""
+
     def source(self, event: SourceState, mode: Mode) -> None:
         """Observe that a source failed or recovered."""
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ktui.adapters.cluster.events import SourceName, SourceState
-from ktui.adapters.cluster.model import NO_BROKER, Broker, Mode, ReadFailure
+from ktui.adapters.cluster.model import NO_BROKER, Broker, BrokerState, Mode, ReadFailure
 from ktui.adapters.cluster.source_topics import SourceTopics
 from ktui.adapters.common.ui_priority import ScreenPriority
 
@@ -73,6 +73,20 @@ class SourceStateStore:
         if mode is Mode.MIGRATING:
             order = (SourceName.METADATA_LOG, SourceName.POLL, SourceName.ZOOKEEPER)
         return self._best_source(self.registered, "brokers", order)
+
+    def brokers_of(self, source: SourceName) -> tuple[Broker, ...]:
+        """Return a source's brokers, corrected for those that polling has found to be silent or dead.
+
+        ZooKeeper and the quorum renew every session when they return, including those of dead brokers.
+        """
+        polled = self.registered.get(SourceName.POLL, ())
+        silent = {broker.id: broker for broker in polled if broker.silent_since is not None}
+        return tuple(
+            replace(broker, state=found.state, silent_since=found.silent_since)
+            if broker.state is BrokerState.UP and (found := silent.get(broker.id))
+            else broker
+            for broker in self.registered[source]
+        )
 
     def _best_source(
         self, holders: Iterable[SourceName], what: str, order: tuple[SourceName, ...]

@@ -12,7 +12,15 @@ from typing import TYPE_CHECKING, Any, Final
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
-from ktui.adapters.cluster.model import INTERNAL_TOPIC, BrokerState, ClusterSnapshot, Mode, ReadFailure
+from ktui.adapters.cluster.model import (
+    INTERNAL_TOPIC,
+    VERSIONS,
+    BrokerState,
+    ClusterSnapshot,
+    Mode,
+    ReadFailure,
+)
+from ktui.adapters.cluster.node_states import without_down_controller
 from ktui.adapters.cluster.problems.brokers import check_cluster_mismatch
 from ktui.adapters.cluster.served_topics import ServedTopics
 from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError, WrongClusterError
@@ -110,21 +118,31 @@ class OpenCluster:
         """Return the snapshot corrected by direct connection attempts to the brokers.
 
         A fault is added if no advertised address is reachable. Brokers that refuse connections are marked as
-        missing, because the cluster takes seconds to notice that.
+        missing, because the cluster takes seconds to notice that. Those that fail two requests are marked as silent.
         """
         if (fault := await self._listener_fault()) is not None:
             return (
                 snapshot if snapshot.listener_fault else replace(snapshot, faults=(fault, *snapshot.faults))
             )
         refusing = await self._cluster.poll.kind.find_refusing_brokers()
-        if not refusing:
+        failed = {fault.broker for fault in snapshot.faults if fault.what == VERSIONS} - refusing
+        suspects = [broker.id for broker in snapshot.brokers if broker.id in failed]
+        silent = await self._cluster.poll.liveness.confirm(suspects) if suspects else {}
+        if not refusing and not silent:
             return snapshot
         brokers = (
-            replace(broker, state=BrokerState.MISSING) if broker.id in refusing else broker
+            replace(broker, state=BrokerState.MISSING)
+            if broker.id in refusing
+            else replace(broker, silent_since=silent.get(broker.id))
             for broker in snapshot.brokers
         )
-        topics = ServedTopics().follow(snapshot.topics, refusing)
-        return replace(snapshot, brokers=tuple(brokers), topics=topics)
+        topics, reported = (
+            ServedTopics().follow(snapshot.topics, refusing),
+            snapshot.reported_topics or snapshot.topics,
+        )
+        return without_down_controller(
+            replace(snapshot, brokers=tuple(brokers), topics=topics, reported_topics=reported)
+        )
 
     async def with_internal_topics(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add a fault for each internal topic that is missing and cannot be created."""

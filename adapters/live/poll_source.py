@@ -24,6 +24,7 @@ from ktui.adapters.polling.each_controller import EachControllerPoller
 from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.internal_topics import InternalTopicsPoller
+from ktui.adapters.polling.liveness import LivenessPoller
 from ktui.adapters.polling.log_coverage import LogCoverage
 from ktui.adapters.polling.mismatches import MismatchPoller
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, ReassignmentsPoller
@@ -86,7 +87,8 @@ class PollSource:
         self.each_controller = EachControllerPoller(self.state)
         self.controller = ControllerPoller(self.state, self.each_controller.learn)
         self.kind = ModePoller(self.state, self.settings.on_releases)
-        self.brokers = BrokersPoller(self.state, self._on_brokers)
+        self.brokers = BrokersPoller(self.state, self._on_brokers, snapshot)
+        self.liveness = LivenessPoller(self.state, self.brokers.hurry)
         self.advertised = AdvertisedPoller(self.state, self.kind, self.last_error)
         self.mismatches = MismatchPoller(self.state)
         self.moving = ReassignmentsPoller(self.state, snapshot)
@@ -95,7 +97,7 @@ class PollSource:
         self.visible = VisibleTopicsPoller(self.state, self.topics)
         self._pollers: list[Poller] = [
             self.brokers, self.kind, self.controller, self.each_controller, self.topics, self.visible, self.settings,
-            self.moving, self.advertised, self.mismatches,
+            self.moving, self.advertised, self.mismatches, self.liveness,
         ]  # fmt: skip
         if with_settings:
             self._pollers.append(EligibleLeadersPoller(self.state, snapshot))

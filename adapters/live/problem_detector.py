@@ -19,6 +19,7 @@ from ktui.adapters.cluster.problems.brokers import (
     check_cluster_mismatch,
     check_cluster_unreachable,
     check_down_brokers,
+    check_silent_brokers,
 )
 from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.cluster.problems.internal_topics import check_internal_topics
@@ -53,6 +54,7 @@ TIME_DEPENDENT_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]
 """The checks that depend on the time, or on the controllers' positions in the constantly growing metadata log."""
 CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
     check_cluster_unreachable,
+    check_silent_brokers,
     check_cluster_mismatch,
     check_down_brokers,
     check_log_directories,

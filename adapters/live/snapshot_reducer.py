@@ -45,6 +45,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     is_same_snapshot,
 )
+from ktui.adapters.cluster.node_states import without_down_controller
 from ktui.adapters.cluster.problem_times import PartitionProblemTracker
 from ktui.adapters.cluster.reducer_observer import ReducerObserver
 from ktui.adapters.cluster.served_topics import ServedTopics
@@ -280,7 +281,10 @@ class SnapshotReducer:
         ):
             del self._controllers["quorum"]  # the brokers are now queried instead
         report = self._best_controller_report(mode)
-        self._observer.controller(event.stamp, report.controller, is_absent=report.is_absent)
+        if event.leaderless_s:
+            self._observer.leaderless(event.stamp.seen_at - event.leaderless_s)
+        if not event.is_electing:
+            self._observer.controller(event.stamp, report.controller, is_absent=report.is_absent)
 
     def _build_snapshot(
         self, identity: ClusterSnapshot, before: ClusterSnapshot, seen_at: float
@@ -292,7 +296,7 @@ class SnapshotReducer:
         owner = self._sources.topics_owner(loaded if is_loaded else self._sources.views)
         reported_topics = self._sources.views[owner].topics if owner else before.topics
         brokers_owner = self._sources.brokers_owner(mode)
-        registered = self._sources.registered[brokers_owner] if brokers_owner else None
+        registered = self._sources.brokers_of(brokers_owner) if brokers_owner else None
         if brokers_owner is SourceName.METADATA_LOG and registered is not None:
             registered = merge_polled_brokers(registered, self._sources.registered.get(SourceName.POLL))
         if brokers_owner is SourceName.POLL and registered is not None and self._sources.is_unanswered:
@@ -307,6 +311,7 @@ class SnapshotReducer:
         candidate = replace(
             identity,
             topics=topics,
+            reported_topics=None if topics is reported_topics else reported_topics,
             is_loaded=is_loaded,
             brokers=before.brokers if brokers == before.brokers else brokers,
             brokers_loaded=registered is not None,
@@ -320,6 +325,7 @@ class SnapshotReducer:
             leader_candidates=self._candidates,
             unclean_elections=self._observer.unclean_elections,
         )
+        candidate = without_down_controller(candidate)
         if is_same_snapshot(candidate, before):
             return before
         return replace(candidate, revision=before.revision + 1, taken_at=seen_at)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import random
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from typing import Final
 
@@ -19,7 +19,7 @@ from ktui.adapters.client.requests.describe_cluster import (
     describe_cluster,
 )
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
-from ktui.adapters.cluster.model import OTHER_CLUSTER, Broker, BrokerState, Mode
+from ktui.adapters.cluster.model import OTHER_CLUSTER, Broker, BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -28,6 +28,7 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     WrongClusterError,
 )
+from ktui.adapters.polling.each_controller import is_node_responding
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
@@ -47,13 +48,19 @@ class BrokersPoller(Poller):
     what = "brokers"
     is_vital = True
 
-    def __init__(self, state: PollState, on_change: Callable[[bool], None]) -> None:
+    def __init__(
+        self,
+        state: PollState,
+        on_change: Callable[[bool], None],
+        snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
+    ) -> None:
         """Create the poller. `on_change` is called when the brokers change, with whether any were known before."""
         super().__init__(state)
         self._on_change = on_change
         self._responding: dict[int, bool] = {}
-        self._dead: frozenset[int] = frozenset()
-        """Brokers that refuse connections but are still listed as active, because no controller can fence them."""
+        self._snapshot = snapshot
+        self._dead: Mapping[int, float] = {}
+        """When each broker began to refuse connections while no controller could fence it."""
         self._no_quorum_at = 0.0
         self._last_request_failed = False
         """Whether the last broker that was queried failed to respond."""
@@ -91,31 +98,34 @@ class BrokersPoller(Poller):
             zip(fenced, await asyncio.gather(*map(self._is_responding, fenced)), strict=True)
         )
         self._dead = await self._find_dead([broker.id for broker in response.brokers if not broker.is_fenced])
+        self._dead = {broker: at for broker, at in self._dead.items() if not self._responding.get(broker)}
         if before != (self._responding, self._dead):
             self._report_brokers(response)
 
-    async def _find_dead(self, active: Collection[int]) -> frozenset[int]:
-        """Return the brokers that are listed as active but refuse connections, during and shortly after a
-        quorum loss.
+    async def _find_dead(self, active: Collection[int]) -> Mapping[int, float]:
+        """Return the brokers that refused a connection without a quorum or ZooKeeper, and have not responded since.
 
         With combined nodes, a dead broker is the usual cause of a lost quorum. After the quorum is back, a dead
         broker stays listed until its session expires, so probing continues. A broker that is still listed after
         that is alive, and only unreachable from this machine.
         """
-        has_no_quorum = self.state.has_no_quorum and self.state.mode is Mode.KRAFT
+        is_kraft = self.state.mode is Mode.KRAFT
+        has_no_quorum = self.state.has_no_quorum if is_kraft else self._snapshot().is_metadata_frozen
         if has_no_quorum:
             self._no_quorum_at = time.monotonic()
         elif time.monotonic() - self._no_quorum_at > FENCED_WITHIN_S:
-            return frozenset()
-        suspects = list(active if has_no_quorum else self._dead.intersection(active))
+            return {}
+        suspects = [broker for broker in active if has_no_quorum or broker in self._dead]
         errors = await asyncio.gather(*map(self._probe, suspects))
         if has_no_quorum and None not in errors:
             return self._dead  # the advertised addresses may be unreachable from here
-        return frozenset(
-            broker
-            for broker, error in zip(suspects, errors, strict=True)
-            if isinstance(error, ConnectError) and error.is_refused
-        )
+        dead = dict(self._dead)
+        for broker, error in zip(suspects, errors, strict=True):
+            if error is None or is_node_responding(error):
+                dead.pop(broker, None)
+            elif isinstance(error, ConnectError) and error.is_refused:
+                dead.setdefault(broker, time.time())
+        return dead
 
     def _replacement_cluster_id(self) -> str | None:
         """Return the id of the cluster that has taken over a bootstrap address, unless the user expects an id.
@@ -194,10 +204,13 @@ class BrokersPoller(Poller):
     def _to_broker(self, described: DescribedBroker) -> Broker:
         """Convert a described broker to a `Broker` that is up, fenced or missing according to the probes."""
         state = BrokerState.MISSING if described.id in self._dead else BrokerState.UP
+        silent_since = self._dead.get(described.id) or self.state.silent.get(described.id)
         if described.is_fenced:
             is_responding = self._responding.get(described.id, False)
-            state = BrokerState.FENCED if is_responding else BrokerState.MISSING
-        return Broker(described.id, described.host, described.port, described.rack, state)
+            state, silent_since = BrokerState.FENCED if is_responding else BrokerState.MISSING, None
+        return Broker(
+            described.id, described.host, described.port, described.rack, state, silent_since=silent_since
+        )
 
     async def _is_responding(self, broker_id: int) -> bool:
         """Return whether a broker responds to a probe."""

@@ -44,6 +44,8 @@ FORWARDED_TIMEOUT_S: Final = 20.0
 ROUND_S: Final = 0.6
 UNKNOWN_AFTER_S: Final = 2.5
 """The time without a response after which the controller counts as unknown."""
+MAX_ELECTION_S: Final = 30.0
+"""The time without a leader after which the quorum counts as lost, if ktui cannot reach the voters to count them."""
 DIRECT_RETRY_INTERVAL_S: Final = 30.0
 """The time after which an unreachable controller is tried again."""
 LOOKUP_INTERVAL_S: Final = 10.0
@@ -94,6 +96,8 @@ class ControllerPoller(Poller):
         """Set once the controller, or the reason why it is unknown, has been reported."""
         self._preferred_node: QuorumTarget | None = None
         self._responded_at = time.monotonic()
+        self._leaderless_since: float | None = None
+        self._is_quorum_lost = False
         self._pending: dict[QuorumTarget, asyncio.Task[QuorumResponse]] = {}
         self._errors: dict[QuorumTarget, AdapterError] = {}
         self._rounds = 0
@@ -117,6 +121,8 @@ class ControllerPoller(Poller):
     async def poll(self) -> None:
         """Query and report the active controller in the way that suits the cluster's mode."""
         await self.state.is_oriented.wait()
+        if not self.first_round.is_set():
+            self._responded_at = time.monotonic()
         if self.state.mode is Mode.UNKNOWN:
             self._emit_without_refresh(ControllerChanged(self.state.stamp(), None, NO_MODE_REPORTED))
         elif self.state.mode is Mode.ZOOKEEPER and not self.state.target.bootstrap_controllers:
@@ -251,8 +257,15 @@ class ControllerPoller(Poller):
         )
 
     def _has_timed_out(self) -> bool:
-        """Return whether no valid response has arrived for longer than `UNKNOWN_AFTER_S`."""
-        return time.monotonic() - self._responded_at > UNKNOWN_AFTER_S
+        """Return whether no valid response has arrived for longer than `UNKNOWN_AFTER_S`, not counting logins."""
+        network = self.state.pool.network
+        since_login_s = asyncio.get_running_loop().time() - network.logged_in_at()
+        waited_s, limit_s = (
+            time.monotonic() - self._responded_at,
+            UNKNOWN_AFTER_S + network.connect_allowance_s(),
+        )
+        # Reconnecting brokers could otherwise postpone the report forever.
+        return min(waited_s, since_login_s) > limit_s or waited_s > limit_s + FORWARDED_TIMEOUT_S
 
     def _next_candidates(self) -> list[QuorumTarget]:
         """Return the nodes to query: all known controllers, and a few brokers that rotate with each call."""
@@ -298,7 +311,8 @@ class ControllerPoller(Poller):
         if last is not None and response.quorum.leader_epoch < last.quorum.leader_epoch:
             raise RequestError(74, "FENCED_LEADER_EPOCH", "the response has an outdated leader epoch")
         self._last, self._last_cluster_id, self._preferred_node = response, self.state.cluster_id, node
-        self.state.has_no_quorum = False
+        self.state.has_no_quorum = self._is_quorum_lost = False
+        self.state.has_majority = self._leaderless_since = None
         self._on_quorum(response)
         self._responded_at = time.monotonic()
         self._errors.clear()
@@ -356,8 +370,22 @@ class ControllerPoller(Poller):
             self._on_quorum(None)
         if reason == NO_NODE_RESPONDING:
             self._last = None  # The cluster may come back recreated, with epochs starting at 1.
-        self._emit_without_refresh(
-            ControllerChanged(stamp, None, reason, is_absent), QuorumObserved(stamp, None)
+        event = self._leaderless_event() if is_absent else ControllerChanged(stamp, None, reason)
+        self._emit_without_refresh(event, QuorumObserved(stamp, None))
+
+    def _leaderless_event(self) -> ControllerChanged:
+        """Return the event for a quorum without a leader, which is electing one unless its majority is gone."""
+        is_first = self._leaderless_since is None
+        self._leaderless_since = self._leaderless_since or self._responded_at
+        elapsed_s, has_majority = time.monotonic() - self._leaderless_since, self.state.has_majority
+        self._is_quorum_lost |= elapsed_s > MAX_ELECTION_S if has_majority is None else not has_majority
+        return ControllerChanged(
+            self.state.stamp(),
+            None,
+            NO_LEADER,
+            is_absent=True,
+            is_electing=not self._is_quorum_lost,
+            leaderless_s=elapsed_s if is_first else 0.0,
         )
 
     def _emit_from_broker(self, *events: ClusterEvent) -> None:

@@ -18,6 +18,7 @@ from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import known_leader
 from ktui.adapters.cluster.events import ControllersAsked
 from ktui.adapters.cluster.model import ControllerProbe, Quorum
+from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
@@ -98,7 +99,9 @@ class EachControllerPoller(Poller):
             await self._look_up_addresses()
         unidentified = [] if self._voters else sorted(self._unidentified, key=str)
         targets = [*sorted(self._voters.items()), *((None, address) for address in unidentified)]
-        results = tuple(await asyncio.gather(*(self._query_controller(*target) for target in targets)))
+        results = tuple(await asyncio.gather(*(self._probe(*target) for target in targets)))
+        if not self._has_leader:
+            self.state.has_majority = _has_majority(results)
         if results != self._last_results:
             self._last_results = results
             self.state.sink([ControllersAsked(self.state.stamp(), results)])
@@ -134,6 +137,16 @@ class EachControllerPoller(Poller):
     def _link(self, address: Address) -> Link:
         """Return a link to the controller at `address`."""
         return self.state.controllers.link(address, Lane.READ, timeout_s=RESPONSE_TIMEOUT_S, is_urgent=True)
+
+    async def _probe(self, controller: int | None, address: Address | None) -> ControllerProbe:
+        """Query a controller, twice if it has just fallen silent, because an election keeps healthy voters busy."""
+        result = await self._query_controller(controller, address)
+        was_down = any(
+            last.address == result.address and last.answers is False for last in self._last_results
+        )
+        if result.reason == SILENT and not was_down:
+            return await self._query_controller(controller, address)
+        return result
 
     async def _query_controller(self, controller: int | None, address: Address | None) -> ControllerProbe:
         """Query one controller for the leader that it knows, and return the result or the reason for the failure."""
@@ -194,6 +207,14 @@ def short_failure_reason(error: AdapterError) -> str:
     if isinstance(error, ConnectError):
         return SILENT if error.is_silent else error.reason
     return SILENT if isinstance(error, NoResponseError) else str(error)
+
+
+def _has_majority(probes: Sequence[ControllerProbe]) -> bool | None:
+    """Return whether a majority of the voters responds, or None if too few of them can be checked."""
+    majority, down = quorum_majority(len(probes)), confirmed_down_controllers(probes)
+    if sum(1 for probe in probes if probe.answers) >= majority:
+        return True
+    return False if down and len(probes) - len(down) < majority else None
 
 
 def _has_lagging_voter(quorum: Quorum) -> bool:

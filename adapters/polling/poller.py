@@ -66,6 +66,10 @@ class PollState:
     is_controller_told: asyncio.Event = field(default_factory=asyncio.Event)
     has_no_quorum: bool = False
     """Whether the KRaft quorum has no leader, in which case dead brokers are not fenced."""
+    has_majority: bool | None = None
+    """Whether a majority of the voters responds while there is no leader, or None if ktui cannot tell."""
+    silent: Mapping[int, float] = field(default_factory=dict)
+    """The active brokers that do not respond, each with the time of its first failed request."""
     is_moving: bool = True
     """Whether partitions are being reassigned. It is also True while that is unknown."""
     pace: float = 1.0

@@ -31,6 +31,7 @@ class ProblemKind(StrEnum):
     ZOOKEEPER_UNREACHABLE = "zookeeper-unreachable"
     BROKER_MISSING = "broker-missing"
     BROKER_FENCED = "broker-fenced"
+    BROKER_NOT_RESPONDING = "broker-not-responding"
     PARTITIONS_OFFLINE = "partitions-offline"
     UNDER_MIN_ISR = "under-min-isr"
     UNCLEAN_ELECTION = "unclean-election"
@@ -58,6 +59,8 @@ class ProblemKind(StrEnum):
     LEADERS_AWAY = "leaders-away"
 
 
+CONTROL_PLANE_KINDS: Final = (ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.NO_CONTROLLER)
+"""The kinds of problem that keep brokers from rejoining, in the order in which they must be fixed."""
 TRANSACTION_KINDS: Final = (ProblemKind.HANGING_TRANSACTION, ProblemKind.LATE_TRANSACTION)
 """The kinds of problem that concern a transaction on one partition."""
 
@@ -132,6 +135,10 @@ class ProblemImpact:
     held_back: int | None = None
     """The number of offsets that an open transaction keeps from `read_committed` consumers."""
     groups_waiting: int | None = None
+    stalled: int = 0
+    """The number of partitions whose `acks=all` writes wait for a broker that no controller can take out of the ISR."""
+    may_stall: int = 0
+    """The number of partitions whose ISR contains a broker that is not responding."""
 
     @property
     def partitions(self) -> int:
@@ -171,6 +178,8 @@ class SuggestedAction(StrEnum):
     """Run `ktui transaction abort`."""
     CHECK_UPGRADE = "check-upgrade"
     """Run `ktui upgrade check`."""
+    CHECK_BROKER = "check-broker"
+    """Check the broker's process, and the network path to it."""
     CHECK_LISTENERS = "check-listeners"
     """Fix `advertised.listeners`, or the route to those addresses."""
     ADD_BROKERS = "add-brokers"
@@ -207,6 +216,8 @@ class Problem:
     """The replication factor that `SuggestedAction.REASSIGN` suggests."""
     failure: FailureKind | None = None
     """The kind of credentials that `SuggestedAction.AUTHENTICATE` refers to."""
+    blocked_by: ProblemKind | None = None
+    """The kind of problem that must be fixed before this problem's next step can work."""
     key: str = field(init=False)
     """The problem's stable identifier, which stays the same if the problem resolves and recurs."""
 

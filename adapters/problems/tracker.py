@@ -8,12 +8,18 @@ from functools import cached_property
 from math import inf
 from typing import Final
 
-from ktui.adapters.problems.model import Problem, ProblemKind, Severity, SuggestedAction
+from ktui.adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind, Severity, SuggestedAction
+from ktui.adapters.problems.recovery import with_prerequisites
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 _SEVERITY_RANK: Final = {severity: rank for rank, severity in enumerate(Severity)}
 _KIND_RANK: Final = {kind: rank for rank, kind in enumerate(ProblemKind)}
+_CLUSTER_WIDE_KINDS: Final = (
+    ProblemKind.CLUSTER_UNREACHABLE,
+    ProblemKind.CLUSTER_MISMATCH,
+    *CONTROL_PLANE_KINDS,
+)
 
 
 LATEST_CHANGES: Final = "the newest changes"
@@ -110,7 +116,7 @@ class ProblemTracker:
             for problem in {problem.key: problem for problem in found}.values()
         ]
         self._seen = {problem.key: _StartTime(problem.since or now, problem.is_at_least) for problem in dated}
-        problems, unknown = _sort_problems(link_causes(dated)), tuple(not_known)
+        problems, unknown = _sort_problems(link_causes(with_prerequisites(dated))), tuple(not_known)
         if (problems, unknown) != (self.view.problems, self.view.not_known):
             self.view = ProblemsSnapshot(problems, unknown)
         return self.view
@@ -171,11 +177,15 @@ def _sort_problems(problems: Sequence[Problem]) -> tuple[Problem, ...]:
 
 
 def _sort_key(problem: Problem) -> tuple[float, ...]:
-    """Return a key that sorts by severity, then by the number of unavailable partitions, kind, effect and age."""
+    """Return a key that sorts by severity, then by the number of unavailable partitions, kind, effect and age.
+
+    Cluster-wide outages come first, because they block the repair of everything else.
+    """
     effect = problem.effect
     return (
         problem.next is not SuggestedAction.AUTHENTICATE,  # The other problems may be out of date.
         _SEVERITY_RANK[problem.severity],
+        problem.kind not in _CLUSTER_WIDE_KINDS,
         -(effect.offline + effect.refuse_writes),
         _KIND_RANK[problem.kind],
         -effect.partitions,

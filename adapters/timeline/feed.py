@@ -50,6 +50,10 @@ class TimelineFeed(ReducerObserver):
         """Forward the current controller to the timeline."""
         self.timeline.controller_changed(stamp, controller, is_absent=is_absent)
 
+    def leaderless(self, since: float) -> None:
+        """Forward the start of an election to the timeline."""
+        self.timeline.leaderless(since)
+
     def cluster_replaced(self, stamp: Stamp) -> None:
         """Record on the timeline that a different cluster is now responding."""
         self.timeline.cluster_replaced(stamp)
@@ -97,8 +101,10 @@ class TimelineFeed(ReducerObserver):
         `is_fresh` means that the event's source has just reported its brokers.
         """
         owner = self.held.brokers_owner(mode)
-        if owner is not None and (owner is stamp.source or not is_fresh):
-            self.timeline.brokers_changed(stamp, owner, self.held.registered[owner], is_fresh=is_fresh)
+        if owner is not None and (stamp.source in (owner, SourceName.POLL) or not is_fresh):
+            self.timeline.brokers_changed(
+                stamp, owner, self.held.brokers_of(owner), is_fresh=is_fresh and owner is stamp.source
+            )
 
     def source(self, event: SourceState, mode: Mode) -> None:
         """Record that a source became stale or resumed, and handle the resulting change in who owns topics and

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from base64 import urlsafe_b64encode
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
@@ -56,6 +56,7 @@ class Timeline:
         self._topics = TopicChangeDetector()
         self._brokers = BrokerChangeDetector()
         self._controller = ControllerChangeDetector()
+        self._leaderless_since: float | None = None
         self._connectors = ConnectorIncidentTracker()
         self._reassignments = ReassignmentDetector()
         self.elections = ElectionTracker()
@@ -162,15 +163,23 @@ class Timeline:
         self.elections = ElectionTracker()
         self.gap(stamp, "a different cluster is now responding at this address")
 
+    def leaderless(self, since: float) -> None:
+        """Note when the quorum lost its leader. That becomes a failover, a quorum loss or nothing at all."""
+        self._leaderless_since = self._leaderless_since or since
+
     def controller_changed(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
         """Record a controller move, or the loss or recovery of the quorum, as reported by the best source."""
+        since, self._leaderless_since = self._leaderless_since, None
         for kind, before, after, detail in self._controller.update(controller, is_absent=is_absent):
             entry = TimelineEntry(kind, stamp, before=before, after=after, detail=detail)
             if kind is EventKind.QUORUM_LOST:
-                self._incidents.open(entry, QUORUM)
+                began = replace(stamp, happened_at=since or stamp.happened_at)
+                self._incidents.open(replace(entry, stamp=began), QUORUM)
             elif kind is EventKind.QUORUM_REGAINED:
                 self._incidents.close(entry, QUORUM)
             else:
+                if since is not None:
+                    entry = replace(entry, detail=f"{detail}, failover in {stamp.seen_at - since:.1f} s")
                 is_broker = before is not None and self._brokers.has_seen(before)
                 causes = PossibleCauses(away=(before,)) if is_broker and before is not None else NO_CAUSES
                 self._incidents.add_with_causes(entry, causes, CONTROLLER, opened=QUORUM)

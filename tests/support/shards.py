@@ -48,6 +48,7 @@ SHARDS: Final = {
     "incidents": integration("elect_unclean hanging_transactions log_levels"),
     "balance": integration("balance*"),
     "random-faults": integration("may_stop_under_random_faults"),
+    "outages": integration("console_under_random_faults"),
     "watch": integration("watch_*"),
     "sandbox": integration("first_run manners sandbox* twelve_jobs"),
     "upgrade": integration("upgrade*"),

@@ -161,7 +161,7 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
 
 
 async def task_shots(studio: Studio) -> None:
-    await studio.take("may-it-stop", "2", "B", showing="yes, but", after_s=2.0)
+    await studio.take("may-it-stop", "2", "B", showing="causes outage", after_s=2.0)
     await studio.take("broker-by-size", "2", "enter", showing="SIZE", after_s=2.0)
     await studio.take("topic-review", "3", *command("review"), showing="reviewed", after_s=2.0)
     await studio.take("hot-keys", "3", *command("topic orders"), *command("hot-keys"), showing="distinct")

@@ -9,18 +9,23 @@ from enum import StrEnum
 from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.partitions import NO_LEADER, Partition
+from ktui.adapters.cluster.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.text.formats import UNKNOWN, ids
 from ktui.tui.text.labels import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_LABELS
+from ktui.tui.text.node_states import stall_label
 from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 GONE = "✕"
-"""The suffix for an out-of-sync replica whose broker is not up, or whose log directory has failed."""
+"""The suffix for a replica whose broker is not up, or whose log directory has failed."""
 LAGS = "!"
 """The suffix for an out-of-sync replica that is alive."""
+SILENT = "?"
+"""The suffix for a replica whose broker is not responding."""
 NOT_PREFERRED = "*"
 """The suffix for a leader that is not the preferred replica."""
 
@@ -42,12 +47,25 @@ class BrokerStates:
     up: frozenset[int] | None = None
     candidates: CandidatesByTopic = field(default_factory=dict, hash=False)
     """The brokers that may lead the partitions that have an empty ISR."""
+    silent: frozenset[int] = frozenset()
+    stopping: frozenset[int] = frozenset()
+    stalls: Stalls | None = None
+    lacks: str | None = None
+    """What the cluster needs before it can elect a leader, if anything."""
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot) -> BrokerStates:
         """Build the broker states and leader candidates from a cluster snapshot."""
         states = BrokerStates.from_brokers(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
-        return replace(states, candidates=snapshot.leader_candidates)
+        lacks = "a controller" if snapshot.has_no_controller else "ZooKeeper"
+        return replace(
+            states,
+            candidates=snapshot.leader_candidates,
+            silent=brokers_in(snapshot, NodeCondition.NOT_RESPONDING),
+            stopping=brokers_in(snapshot, NodeCondition.SHUTTING_DOWN),
+            stalls=Stalls.from_snapshot(snapshot),
+            lacks=lacks if snapshot.is_metadata_frozen else None,
+        )
 
     @staticmethod
     def from_brokers(brokers: Collection[Broker], *, is_loaded: bool) -> BrokerStates:
@@ -55,6 +73,10 @@ class BrokerStates:
         if not is_loaded:
             return BrokerStates()
         return BrokerStates(frozenset(broker.id for broker in brokers if broker.state is BrokerState.UP))
+
+    def stall(self, topic: str, index: int) -> TextRun | None:
+        """Return the health of a partition that waits for a silent or dead broker, and otherwise None."""
+        return stall_label(self.stalls) if self.stalls and self.stalls.includes(topic, index) else None
 
     def is_down(self, broker: int) -> bool:
         """Return whether the broker is known not to be up."""
@@ -116,10 +138,14 @@ def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
     runs: list[TextRun] = []
     for position, broker in enumerate(partition.replicas):
         gap = " " if position else ""
-        if broker in partition.isr:
-            runs.append(TextRun(f"{gap}{broker}", Tone.MUTED))
-        elif states.is_down(broker) or broker in (partition.offline or ()):
+        # Kafka keeps the last member in the ISR even when it is dead.
+        is_handing_over = broker in states.stopping and broker in partition.isr
+        if (states.is_down(broker) and not is_handing_over) or broker in (partition.offline or ()):
             runs.append(TextRun(f"{gap}{broker}{GONE}", Tone.BAD))
+        elif broker in states.silent:
+            runs.append(TextRun(f"{gap}{broker}{SILENT}", Tone.WARN))
+        elif broker in partition.isr:
+            runs.append(TextRun(f"{gap}{broker}", Tone.MUTED))
         else:
             runs.append(TextRun(f"{gap}{broker}{LAGS}", Tone.WARN))
     return TextRun(runs[0].text, runs[0].tone, value=partition.replicas), *runs[1:]
@@ -188,6 +214,8 @@ def describe_impact(
         return describe_cause(partition, which, states, topic)
     if which is PartitionClass.UNDER_MIN_ISR:
         return "acks=all writes rejected"
+    if states.stall(topic, partition.index):
+        return "acks=all writes time out" if states.lacks else "acks=all writes may stall"
     if which is PartitionClass.AT_MIN_ISR:
         return "next failure: offline" if len(partition.isr) == 1 else "next failure blocks writes"
     return "replica out of sync" if which is PartitionClass.UNDER_REPLICATED else ""
@@ -205,6 +233,9 @@ def _describe_needed_brokers(partition: Partition, states: BrokerStates, topic: 
         return "needs an eligible leader"
     text = f"needs broker {needed[0]}" if len(needed) == 1 else f"needs {ids(needed[:-1])} or {needed[-1]}"
     alive = (states.up or frozenset()).difference(partition.offline or ())
+    alive -= states.silent
+    if not alive.isdisjoint(needed):
+        return f"needs {states.lacks or 'a leader election'}"
     stale = [broker for broker in partition.replicas if broker not in needed and broker in alive]
     if not stale:
         return text

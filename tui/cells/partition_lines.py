@@ -106,7 +106,7 @@ def _partition_line(
         leader_cell(partition),
         replicas_cell(partition, states),
         isr_cell(partition),
-        partition_class_text(partition_class),
+        states.stall(topic.name, index) or partition_class_text(partition_class),
     )
     tone = Tone.NORMAL if width >= WIDE else CLASS_TONE[partition_class]
     fallback = "in sync" if partition.replicas else "replicas unknown"

@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.node_states import count_brokers_up
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
 from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.tui.clusters.day_bar import day_bar
@@ -114,7 +115,7 @@ def figures(glance: ClusterSummary) -> Mapping[str, TextRun]:
     if not glance.is_answering:
         unknown = dict.fromkeys(("brokers", "quorum", "partitions", "groups", "rate", "disk"), _UNKNOWN_CELL)
         return {**unknown, "kafka": _version_cell(snapshot)}
-    up = sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
+    up = count_brokers_up(snapshot)
     return {
         "brokers": TextRun(
             f"{up}/{len(snapshot.brokers)}", Tone.NORMAL if up == len(snapshot.brokers) else Tone.WARN
@@ -131,7 +132,10 @@ def figures(glance: ClusterSummary) -> Mapping[str, TextRun]:
 def _quorum_cell(snapshot: ClusterSnapshot) -> TextRun:
     """Return the cell that shows how many KRaft voters are caught up, or "lost" if there is no controller."""
     if snapshot.has_no_controller:
-        return TextRun("lost", Tone.BAD)
+        has_majority = 2 * sum(1 for probe in snapshot.controllers if probe.answers) > len(
+            snapshot.controllers
+        )
+        return TextRun("voting" if has_majority else "lost", Tone.BAD)
     if snapshot.mode is Mode.ZOOKEEPER:
         return TextRun("-", Tone.MUTED)
     if snapshot.quorum is None or snapshot.controller is None:

@@ -157,6 +157,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper is not responding",
     ProblemKind.BROKER_MISSING: _broker_title("is missing"),
     ProblemKind.BROKER_FENCED: _broker_title("is fenced"),
+    ProblemKind.BROKER_NOT_RESPONDING: _broker_title("is not responding"),
     ProblemKind.PARTITIONS_OFFLINE: _topic_title("is offline", "more topics are offline"),
     ProblemKind.UNDER_MIN_ISR: _topic_title("is under min ISR", "more topics are under min ISR"),
     ProblemKind.UNDER_REPLICATED: _topic_title("is under-replicated", "more topics are under-replicated"),
@@ -218,6 +219,10 @@ def describe_effect(effect: ProblemImpact) -> str:
 def _effect_phrases(effect: ProblemImpact) -> Iterator[str]:
     """Yield one phrase for each known aspect of a problem's impact, worst first."""
     yield from _partition_phrases(effect)
+    if effect.stalled:
+        yield f"writes stalled on {counted(effect.stalled, 'partition')}"
+    if effect.may_stall:
+        yield f"writes may stall on {counted(effect.may_stall, 'partition')}"
     if effect.may_have_lost:
         yield f"possible data loss in {counted(effect.may_have_lost, 'partition')}"
     if effect.held_back is not None:
@@ -270,13 +275,10 @@ def next_step(problem: Problem) -> NextStep:
     """Return the single recommended action for a problem."""
     about = problem.about
     match problem.next:
-        case SuggestedAction.START if problem.start_first:
-            first = [*map(str, problem.start_first)]
-            return NextStep(
-                f"start broker{'s' if len(first) > 1 else ''} {join_with_conjunction(first, 'and')} first"
-            )
+        case SuggestedAction.CHECK_BROKER:
+            return NextStep(f"check broker {about.broker}")
         case SuggestedAction.START:
-            return NextStep(f"start {_component_to_start(problem)}")
+            return NextStep(_describe_start(problem))
         case SuggestedAction.FREE_SPACE:
             return NextStep("balance disks", "balance")
         case SuggestedAction.RENEW:
@@ -307,6 +309,16 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep("check advertised.listeners")
         case _:
             return NextStep("inspect", "open")
+
+
+def _describe_start(problem: Problem) -> str:
+    """Say what to start: the problem's own node, or whatever must be running before it."""
+    if problem.blocked_by is not None:
+        is_quorum = problem.blocked_by is ProblemKind.NO_CONTROLLER
+        return "restore quorum first" if is_quorum else "start ZooKeeper first"
+    if first := [*map(str, problem.start_first or ())]:
+        return f"start broker{'s' if len(first) > 1 else ''} {join_with_conjunction(first, 'and')} first"
+    return f"start {_component_to_start(problem)}"
 
 
 def _component_to_start(problem: Problem) -> str:

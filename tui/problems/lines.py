@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
+from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
@@ -17,6 +18,7 @@ from ktui.tui.problems.descriptions import (
     subject_names,
 )
 from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.problems.recovery import describe_recovery
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
@@ -96,10 +98,13 @@ def next_step_phrase(problem: Problem, key: HintLookup) -> Line:
     return (TextRun("press "), key_run, TextRun(f" to{action.text}"))
 
 
-def next_step_line(problem: Problem, snapshot: ClusterSnapshot, key: HintLookup, width: int) -> Line:
+def next_step_line(
+    problem: Problem, snapshot: ClusterSnapshot, key: HintLookup, width: int, among: Sequence[Problem] = ()
+) -> Line:
     """Return the `Next: …` line for a problem, with as much follow-up advice as fits in the width.
 
-    For example: `Next: start broker 3, then press E to elect 12 preferred leaders`.
+    For a node that is down, this is the recovery list of all the problems in `among`. For example:
+    `Next: start ZooKeeper, then broker 3, then press E to elect 12 preferred leaders`.
     """
     base = (TextRun("Next: ", Tone.TITLE), *next_step_phrase(problem, key))
     if (
@@ -113,6 +118,10 @@ def next_step_line(problem: Problem, snapshot: ClusterSnapshot, key: HintLookup,
             TextRun(dismiss, Tone.KEY),
             TextRun(" on the Problems screen"),
         )
+    steps = recovery_steps(among)
+    listed = [each for step in steps for each in step]
+    if problem in listed or (steps and problem.kind is ProblemKind.NO_CONTROLLER):
+        base = (base[0], TextRun(describe_recovery(steps, width - cell_width(base[:1]))))
     if (
         problem.next is not SuggestedAction.START
         or problem.about.controller is not None

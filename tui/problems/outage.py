@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.model import NO_ZOOKEEPER, ClusterSnapshot, ControllerProbe, Mode
@@ -12,9 +14,13 @@ from ktui.adapters.cluster.problems.controllers import (
     unresponsive_controllers,
 )
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
+from ktui.adapters.cluster.stalls import count_stalled
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
+from ktui.adapters.problems.recovery import recovery_steps
 from ktui.frozen import frozen
 from ktui.tui.problems.descriptions import next_step
+from ktui.tui.problems.recovery import describe_recovery, describe_step
+from ktui.tui.text.formats import counted
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut, text_width
@@ -58,8 +64,22 @@ def _labeled_line(label: str, texts: tuple[str, ...], width: int) -> Line:
     return (TextRun(f"{'':{INDENT}}{label:<{LABEL_WIDTH}}", Tone.TITLE), TextRun(cut(text, available)))
 
 
-def summarize_outage(snapshot: ClusterSnapshot, times: TimeFormatter) -> OutageSummary | None:
-    """Summarize the cluster-wide outage, or return None if there is a controller and brokers are responding."""
+def summarize_outage(
+    snapshot: ClusterSnapshot, times: TimeFormatter, problems: Sequence[Problem] = ()
+) -> OutageSummary | None:
+    """Summarize the cluster-wide outage, or return None if there is a controller and brokers are responding.
+
+    If `problems` has other nodes that are down, the next step is the whole recovery list.
+    """
+    summary, steps = _summarize(snapshot, times), recovery_steps(problems)
+    if summary is None or not steps or (len(steps) == 1 and steps[0][0].about.broker is None):
+        return summary
+    text = describe_recovery(steps)
+    warned = () if snapshot.is_unanswered else (f"{text}. {_DO_NOT_STOP_BROKERS}", f"{text}. Stop no broker.")
+    return replace(summary, next=(*warned, text, describe_step(steps[0])))
+
+
+def _summarize(snapshot: ClusterSnapshot, times: TimeFormatter) -> OutageSummary | None:
     if (unreachable_problem := next(check_cluster_unreachable(snapshot), None)) is not None:
         return _broker_outage(snapshot, unreachable_problem)
     for problem in check_controllers(snapshot):
@@ -81,11 +101,29 @@ def _controller_outage(
     leaders = (
         "the current leaders" if problem.since is None else f"the leaders as of {times.clock(problem.since)}"
     )
+    health, total, advice = (
+        snapshot.topics.health,
+        snapshot.topics.partition_count,
+        _recovery_advice(problem, snapshot),
+    )
+    counts = {
+        "offline": health.offline,
+        "under min ISR": health.under_min_isr,
+        "stalled": count_stalled(snapshot),
+    }
+    blocked = ", ".join(f"{count:,} {state}" for state, count in counts.items() if count)
+    if not blocked and not health.unjudged:
+        working = f"producing and consuming, with {leaders}" if snapshot.is_loaded else "unknown"
+        return OutageSummary(headline, (working,), _BLOCKED_WITHOUT_CONTROLLER, advice)
+    writable = total - sum(counts.values())
+    bound = "at most " if writable and (health.unjudged or health.not_loaded) else ""
+    working = f"{bound}{writable:,} of {counted(total, 'partition')}"
+    changes = (*_BLOCKED_WITHOUT_CONTROLLER, "metadata changes")
     return OutageSummary(
         headline,
-        (f"producing and consuming, with {leaders}",),
-        _BLOCKED_WITHOUT_CONTROLLER,
-        _recovery_advice(problem, snapshot),
+        (f"{working}, with {leaders}" if writable else working, working),
+        tuple("; ".join(filter(None, (blocked, text))) for text in changes),
+        advice,
     )
 
 

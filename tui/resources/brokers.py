@@ -95,7 +95,7 @@ def _read_access() -> tuple[DataAccess, ...]:
 _PROBLEMS: Final = (
     ProblemKind.CLUSTER_UNREACHABLE, ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED,
     ProblemKind.LOG_DIRECTORY_FAILED, ProblemKind.DISK_FULL, ProblemKind.CERTIFICATE_ENDS,
-    ProblemKind.INTERNAL_TOPIC_MISSING, ProblemKind.CLUSTER_MISMATCH,
+    ProblemKind.INTERNAL_TOPIC_MISSING, ProblemKind.CLUSTER_MISMATCH, ProblemKind.BROKER_NOT_RESPONDING,
 )  # fmt: skip
 _QUORUM_PROBLEMS: Final = (
     ProblemKind.NO_CONTROLLER, ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.CONTROLLER_MISSING,

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.client.connections.config import is_production
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.node_states import count_brokers_up
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.application_rate import split_produce_rate
@@ -121,5 +122,5 @@ def _broker_count(snapshot: ClusterSnapshot) -> Line:
     known = len(snapshot.brokers)
     if snapshot.is_unanswered or snapshot.listener_fault:
         return (TextRun(f"{UNKNOWN}/{known} brokers", Tone.BAD),)
-    up = sum(1 for broker in snapshot.brokers if broker.state is BrokerState.UP)
+    up = count_brokers_up(snapshot)
     return (TextRun(f"{up}/{known} brokers", Tone.MUTED if up == known else Tone.BAD),)

@@ -21,7 +21,7 @@ class HelpPage:
 
 LEADER: Final = ("LEADER", "the leading broker: 2* is not the preferred leader")
 REPLICAS: Final = (
-    ("REPLICAS", "assigned brokers: 2✕ is down, 3! is up but out of sync"),
+    ("REPLICAS", "2✕ is down, 3! is out of sync, 4? is not responding"),
     ("ISR", "in-sync replicas / assigned replicas"),
     ("MIN", "min.insync.replicas: acks=all writes fail with fewer"),
 )

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.cluster.broker_shares import EMPTY_SHARE
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import (
@@ -18,6 +19,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
+from ktui.adapters.cluster.node_states import NodeCondition, broker_health
 from ktui.adapters.cluster.problems.replica_deficits import (
     DeficitCounts,
     ReplicaDeficit,
@@ -168,6 +170,23 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
             start_first=first,
         )
+
+
+def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a warning for each active broker that does not respond. Other clients may still reach it."""
+    for broker in snapshot.brokers:
+        health = broker_health(snapshot, broker)
+        if health.condition is NodeCondition.NOT_RESPONDING and health.since is not None:
+            yield Problem(
+                ProblemKind.BROKER_NOT_RESPONDING,
+                ProblemSubject(broker=broker.id),
+                Severity.AMBER,
+                health.since,
+                ProblemImpact(may_stall=snapshot.shares.get(broker.id, EMPTY_SHARE).in_sync),
+                SuggestedAction.CHECK_BROKER,
+                "still registered, but hung, stopped or cut off from this machine",
+                (CLUSTER_UNREACHABLE_KEY,),
+            )
 
 
 def _brokers_to_start_first(

@@ -16,6 +16,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
+from ktui.adapters.cluster.stalls import count_stalled
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
@@ -61,6 +62,7 @@ def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                 ProblemSubject(),
                 Severity.RED,
                 fault.since if has_responded else None,
+                ProblemImpact(stalled=count_stalled(snapshot)),
                 next=SuggestedAction.START,
                 reason=fault.reason.removeprefix(ZOOKEEPER_NOT_RESPONDING).removeprefix(_RECORDED_PREFIX),
             )
@@ -95,7 +97,11 @@ def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
         ProblemSubject(controllers=tuple(probe.id for probe in down if probe.id is not None)),
         Severity.RED,
         _majority_lost_at(probes, down),
-        ProblemImpact(may_fail=-shortfall if down and shortfall > 0 else None, count=len(probes) or None),
+        ProblemImpact(
+            may_fail=-shortfall if down and shortfall > 0 else None,
+            count=len(probes) or None,
+            stalled=count_stalled(snapshot),
+        ),
         SuggestedAction.START
         if down and shortfall > 0
         else SuggestedAction.WAIT

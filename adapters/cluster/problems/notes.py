@@ -37,7 +37,7 @@ def check_single_replica_topics(
 ) -> Iterator[Problem]:
     """Yield a note for each topic with a single-replica partition, if the cluster has more than one broker.
 
-    Such a partition goes offline whenever its broker does.
+    Such a partition goes offline whenever its broker does. The outage then supersedes the note.
     """
     if len(snapshot.brokers) < 2:
         return
@@ -47,6 +47,8 @@ def check_single_replica_topics(
     for name in islice(chain.from_iterable(found), MAX_LISTED_TOPICS):
         topic = snapshot.topics.get(name)
         assert topic is not None
+        if topic.health.offline:
+            continue
         factor = safe_replication_factor(topic)
         action = SuggestedAction.REASSIGN if factor <= len(snapshot.brokers) else SuggestedAction.LOOK
         yield _note(ProblemKind.ONE_COPY, ProblemSubject(topic=name), next=action, replication_factor=factor)

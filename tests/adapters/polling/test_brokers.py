@@ -135,3 +135,26 @@ async def test_a_broker_that_the_restored_quorum_does_not_fence_is_up_again(
         shared.has_no_quorum = has_no_quorum
         await poller.poll()
         assert shared.up == up
+
+
+async def test_a_dead_broker_stays_missing_until_it_responds(monkeypatch: pytest.MonkeyPatch) -> None:
+    """After the quorum returns, a probe may time out, and a broker that was hung may report an old list."""
+
+    async def describe(_: NowhereLink) -> ClusterDescription:
+        return ClusterDescription("c", listed, tells_fenced=False)
+
+    async def versions(link: NowhereLink) -> None:
+        if link.node == 3:
+            raise error
+
+    monkeypatch.setattr(module, "describe_cluster", describe)
+    monkeypatch.setattr(module, "api_versions", versions)
+    shared, _ = state()
+    poller = BrokersPoller(shared, lambda were_known: None)
+    refused = ConnectError("host3:9092", ConnectStep.CONNECT, "connection refused")
+    shared.has_no_quorum = True
+    for step in ((THREE, refused), (THREE, NoResponseError("late")), (THREE[:2], refused), (THREE, refused)):
+        listed, error = step
+        await poller.poll()
+        assert shared.up == [1, 2]
+        shared.has_no_quorum = False

@@ -24,6 +24,7 @@ from ktui.adapters.polling import configured_controllers
 from ktui.adapters.polling import controller as module
 from ktui.adapters.polling.controller import ControllerPoller
 from tests.adapters.polling.poll_states import NowhereLink, Told, state
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster
 from tests.support.patience import PATIENCE_S
 
 Node = int | Address | None
@@ -300,3 +301,38 @@ async def test_the_mismatch_at_a_leader_address_ends_when_another_controller_lea
     voices.says[1] = answer(101, 8)
     await question.poll()
     assert not room.fault_locations("controller address")
+
+
+@pytest.mark.parametrize(
+    ("has_majority", "waited_s", "leader", "kinds"),
+    [
+        (True, 60, (103, 8), ["controller-moved"]),
+        (None, 0, (103, 8), ["controller-moved"]),
+        (True, 0, (102, 7), []),
+        (False, 0, (103, 8), ["quorum-lost", "controller-moved", "quorum-regained"]),
+        (None, 60, (103, 8), ["quorum-lost", "controller-moved", "quorum-regained"]),
+    ],
+)
+async def test_the_quorum_is_lost_only_without_a_majority(
+    voices: Voices,
+    monkeypatch: pytest.MonkeyPatch,
+    has_majority: bool | None,
+    waited_s: float,
+    leader: tuple[int, int],
+    kinds: list[str],
+) -> None:
+    monkeypatch.setattr(module, "MAX_ELECTION_S", module.MAX_ELECTION_S - waited_s)
+    (shared, events), cluster = state(), ScriptedCluster()
+    poller = ControllerPoller(shared)
+    for response in (
+        answer(102, 7, tells_listeners=False),
+        NoResponseError("held"),
+        answer(*leader, tells_listeners=False),
+    ):
+        voices.says, shared.has_majority = dict.fromkeys((1, 2, 3), response), has_majority
+        await poller.poll()
+    cluster.load()
+    cluster.tell(*events)
+    cluster.wait(10)
+    assert [entry.kind for entry in cluster.told] == kinds
+    assert any("failover" in (entry.detail or "") for entry in cluster.told) == (len(kinds) == 1)

@@ -237,3 +237,16 @@ async def test_a_voter_that_the_leader_lost_is_asked_too(controllers: Controller
     assert question.is_troubled
     await question.poll()
     assert len(controllers.asked) == 3
+
+
+@pytest.mark.parametrize(("down", "has_majority"), [(1, True), (2, False), (3, None)])
+async def test_a_lost_majority_needs_evidence(
+    controllers: Controllers, down: int, has_majority: bool | None
+) -> None:
+    shared, _ = state()
+    poller = EachControllerPoller(shared)
+    poller.learn(answer())
+    controllers.says |= dict.fromkeys([*HERE.values()][:down], REFUSED)
+    poller.learn(None)
+    await poller.poll()
+    assert shared.has_majority is has_majority

@@ -34,7 +34,7 @@ def test_a_healthy_cluster_has_none() -> None:
 def test_a_lost_majority_in_a_wide_and_in_a_narrow_window() -> None:
     headline, goes_on, stands, following = told(no_quorum().snapshot)
     assert headline == "The quorum has no majority: 1 of 3 controllers responding, 2 required."
-    assert goes_on == "   Working    producing and consuming, with the leaders as of 13:59:48Z"
+    assert goes_on == "   Working    24 of 30 partitions, with the leaders as of 13:59:48Z"
     assert stands.endswith("if a broker fails now, its partitions go offline")
     start = "   Next       start controller 101 or 102 (either is enough)"
     assert (

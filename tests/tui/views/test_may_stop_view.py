@@ -127,7 +127,7 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
     well = small()
     alone = replace(well, topics=TopicMap.of([*well.topics, topic("audit", [partition(0, (1,))])]))
     async with opened(alone) as ui:
-        await ui.until(lambda: "─ Broker 1: yes, but" in ui.text)
+        await ui.until(lambda: "─ Broker 1: causes outage" in ui.text)
         assert "audit-0 would be offline" in ui.line_with("▲ 1 ")
         assert "M add replica" in ui.keys
         await ui.until(lambda: "▲ Next: broker 1, but audit-0 would be offline." in ui.text)

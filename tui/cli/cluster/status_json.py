@@ -10,6 +10,7 @@ from typing import Any
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
 from ktui.adapters.cluster.model import REASSIGNMENTS, Broker, ClusterSnapshot, QuorumReplica, ReadFailure
+from ktui.adapters.cluster.node_states import broker_health
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.times import MAX_TIMESTAMP_S
@@ -197,6 +198,7 @@ def _broker_document(broker: Broker, snapshot: ClusterSnapshot) -> Json:
         "port": broker.port,
         "rack": broker.rack,
         "state": str(broker.state),
+        "health": str(broker_health(snapshot, broker).condition),
         "version": broker.release,
         "leaders": share.leaders if share else None,
         "replicas": share.replicas if share and snapshot.knows_replicas else None,

@@ -6,12 +6,14 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
 from ktui.adapters.problems.model import Problem, SuggestedAction
+from ktui.adapters.problems.recovery import recovery_steps
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cli.cluster.status_check import unreachable_listeners
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.problems.document import problem_document
+from ktui.tui.problems.recovery import describe_recovery
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
 
@@ -55,6 +57,8 @@ def problem_list_lines(
             )
     if len(shown) < len(view.problems):
         yield f"  and {len(view.problems) - len(shown)} more (use --all to list them)"
+    if len(view.counted_problems) > 1 and (steps := recovery_steps(view.problems)):
+        yield f"Next: {describe_recovery(steps)}"
     if not_looked_at:
         yield f"Not checked: {', '.join(_AREA_LABELS.get(area, area) for area in not_looked_at)}"
     yield ""

@@ -17,6 +17,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
+from ktui.adapters.cluster.node_states import NodeCondition, broker_health, brokers_in
 from ktui.tui.cli.cluster.status_json import (
     ClassifiedPartition,
     count_unhealthy_partitions,
@@ -110,6 +111,7 @@ def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
         yield "Brokers     unknown"
         return
     up = sum(1 for broker in snapshot.brokers if broker.state is BrokerState.UP)
+    up -= len(brokers_in(snapshot, NodeCondition.NOT_RESPONDING))
     if snapshot.authentication_fault is not None:
         yield "Brokers     unknown, because ktui cannot authenticate"
     elif snapshot.is_unanswered and not snapshot.brokers:
@@ -131,16 +133,13 @@ def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
         version = f"  {broker.release}" if broker.release else ""
         rack = f"  rack {safe(broker.rack)}" if broker.rack else ""
         address, state = _format_address(broker), _broker_state_text(broker, snapshot)
-        yield f"  {broker.id:>5}  {address:<{width}}  {state:<13}  {numbers}{version}{rack}"
+        yield f"  {broker.id:>5}  {address:<{width}}  {state:<14} {numbers}{version}{rack}"
 
 
 def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot) -> str:
-    """Return the broker's state as text. A broker that is registered as up may be "unreachable" or "no response"."""
-    if snapshot.authentication_fault and broker.state is BrokerState.UP:
-        return "unknown"
-    if snapshot.listener_fault and broker.state is BrokerState.UP:
-        return "unreachable"
-    return "no response" if snapshot.is_unanswered and broker.state is BrokerState.UP else str(broker.state)
+    """Return the broker's state as text."""
+    condition = broker_health(snapshot, broker).condition
+    return "not responding" if condition is NodeCondition.NOT_RESPONDING else str(condition)
 
 
 def _partition_count_lines(snapshot: ClusterSnapshot) -> Iterator[str]:

@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.adapters.cluster.node_states import broker_health
 from ktui.tui.cells.loss_lines import loss_line
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
@@ -21,8 +22,9 @@ from ktui.tui.lists.partition_filters import (
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import describe_consequences
 from ktui.tui.text.formats import counted, size
-from ktui.tui.text.labels import BROKER_STATE_SYMBOLS, STATE_TONE
+from ktui.tui.text.labels import STATE_TONE
 from ktui.tui.text.names import short_name
+from ktui.tui.text.node_states import node_label, node_symbol
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
 from ktui.tui.views.detailed_table import heading
@@ -127,13 +129,16 @@ class BrokerDetails:
 
 def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:
     """Yield the parts of a broker's heading, such as `✕ Broker 2 left at 18:39:44  127.0.0.1:9092, rack r2`."""
-    is_up = broker.state is BrokerState.UP
-    yield TextRun(f"{BROKER_STATE_SYMBOLS[broker.state]} ", Tone.GOOD if is_up else STATE_TONE[broker.state])
+    health = broker_health(state.snapshot, broker)
+    symbol = node_symbol(health)
+    yield TextRun(f"{symbol.text} ", symbol.tone)
     yield TextRun(f"Broker {broker.id}", Tone.TITLE)
-    if not is_up:
+    if broker.state is not BrokerState.UP:
         yield TextRun(
             f" {describe_broker_outage(broker, state.times, state.now())}", STATE_TONE[broker.state]
         )
+    elif not health.is_up:
+        yield TextRun(f" {node_label(health, state.now()).text}", symbol.tone)
     elif broker.registered_at is not None:
         yield TextRun(f" up since {state.times.short(broker.registered_at, state.now())}")
     yield TextRun(f"  {address_and_rack(broker)}".rstrip(), Tone.MUTED)

@@ -7,14 +7,21 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage
+from ktui.adapters.cluster.node_states import (
+    NodeCondition,
+    NodeHealth,
+    broker_health,
+    brokers_in,
+    voter_health,
+)
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer, SparkWidths
 from ktui.tui.cells.values import size_cell, time_cell
-from ktui.tui.text.formats import DENIED, UNKNOWN, age, number, percent, signed_percent
-from ktui.tui.text.labels import BROKER_STATE_LABELS, BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, STATE_TONE
-from ktui.tui.text.quorum_lag import has_current_log
+from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, signed_percent
+from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL
+from ktui.tui.text.node_states import node_label, node_symbol
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
@@ -44,9 +51,9 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
     )
     return (
         ColumnSpec("id", "ID", 5, Align.RIGHT),
-        ColumnSpec("host", "HOST", 22, grow=True, min_width=16),
+        ColumnSpec("host", "HOST", 22, grow=True, min_width=15),
         ColumnSpec("rack", "RACK", 12, min_width=6, rank=7),
-        ColumnSpec("state", "STATE", 14, min_width=13, holds_status=True),
+        ColumnSpec("state", "STATE", 14, holds_status=True),
         ColumnSpec("since", "SINCE", 8, rank=9),
         ColumnSpec("leaders", "LEADERS", leaders_bar_width(spark_width) + 7, Align.RIGHT),
         ColumnSpec("replicas", "REPLICAS", 8, Align.RIGHT, rank=3),
@@ -194,9 +201,7 @@ def _broker_row(
         TextRun(str(broker.id)),
         TextRun(broker_address(broker)),
         TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
-        TextRun("unknown", Tone.WARN)
-        if snapshot.authentication_fault and broker.state is BrokerState.UP
-        else state_cell(broker, now, is_unanswered=snapshot.is_unanswered),
+        _state_cell(broker_health(snapshot, broker), now),
         _since_cell(broker, times, now),
         *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
         size_cell(_total_replica_bytes(snapshot, broker)),
@@ -223,8 +228,8 @@ def address_and_rack(broker: Broker) -> str:
 
 def _broker_symbol(snapshot: ClusterSnapshot, broker: Broker) -> str:
     """Return the symbol in front of a broker's row: its state if it is not up, or the controller symbol."""
-    if broker.state is not BrokerState.UP:
-        return BROKER_STATE_SYMBOLS[broker.state]
+    if not (health := broker_health(snapshot, broker)).is_up:
+        return node_symbol(health).text
     return CONTROLLER_SYMBOL if is_controller(snapshot, broker.id) else ""
 
 
@@ -234,18 +239,16 @@ def is_controller(snapshot: ClusterSnapshot, broker: int) -> bool:
 
 
 def state_cell(broker: Broker, now: float, *, is_unanswered: bool = False) -> Cell:
-    """Return a broker's STATE cell, including the duration if it is missing or fenced.
+    """Return the STATE cell of a broker outside a snapshot. `is_unanswered` means that no broker responds."""
+    health = broker_health(ClusterSnapshot(), broker)
+    return _state_cell(
+        NodeHealth(NodeCondition.NOT_RESPONDING) if is_unanswered and health.is_up else health, now
+    )
 
-    If `is_unanswered`, no broker responds, so `up` is shown as `no response`.
-    """
-    if is_unanswered and broker.state is BrokerState.UP:
-        return TextRun("no response", Tone.BAD)
-    label = BROKER_STATE_LABELS[broker.state]
-    tone = STATE_TONE[broker.state]
-    # A shutdown takes only seconds, and its label leaves no space for a duration.
-    if broker.state in (BrokerState.UP, BrokerState.SHUTTING_DOWN) or broker.since is None:
-        return TextRun(label, tone)
-    return TextRun(f"{label} {age(now - broker.since)}", tone, value=label)
+
+def _state_cell(health: NodeHealth, now: float) -> TextRun:
+    """Return the STATE cell. `not responding` fills the column, so its duration is only in the details."""
+    return node_label(health, None if health.condition is NodeCondition.NOT_RESPONDING else now)
 
 
 def describe_broker_outage(broker: Broker, times: TimeFormatter, now: float) -> str:
@@ -261,8 +264,8 @@ def describe_broker_outage(broker: Broker, times: TimeFormatter, now: float) -> 
 
 def _since_cell(broker: Broker, times: TimeFormatter, now: float) -> TextRun:
     """Format the time at which a live broker registered, or at which any other broker entered its state."""
-    is_registered = broker.state is BrokerState.UP and broker.registered_at is not None
-    at = broker.registered_at if is_registered else broker.since
+    at = (broker.silent_since or broker.registered_at) if broker.state is BrokerState.UP else None
+    at = broker.since if at is None else at
     return time_cell(UNKNOWN if at is None else times.short(at, now), at)
 
 
@@ -331,6 +334,8 @@ def title(snapshot: ClusterSnapshot) -> Line:
             parts.append(f"{count:,} {BROKER_STATE_LABELS[state]}")
     if snapshot.is_unanswered:
         parts.append("state unknown" if snapshot.authentication_fault else "none responding")
+    elif silent := brokers_in(snapshot, NodeCondition.NOT_RESPONDING):
+        parts.append(f"{len(silent):,} not responding")
     tone = Tone.MUTED if len(parts) == 1 else Tone.BAD
     return line(TextRun("Brokers", Tone.TITLE), TextRun(f"  {', '.join(parts)}", tone))
 
@@ -350,7 +355,6 @@ def controllers_line(snapshot: ClusterSnapshot) -> Line:
                 TextRun(f"  {voter.id} {CONTROLLER_SYMBOL} leader (epoch {quorum.leader_epoch})", Tone.ACCENT)
             )
             continue
-        caught_up = has_current_log(snapshot, voter)
-        status = {True: "caught up", False: "LAGGING", None: UNKNOWN}[caught_up]
-        runs.append(TextRun(f"  {voter.id} {status}", Tone.BAD if caught_up is False else Tone.MUTED))
+        label = node_label(voter_health(snapshot, voter))
+        runs.append(TextRun(f"  {voter.id} {label.text}", label.tone))
     return tuple(runs)

@@ -36,7 +36,7 @@ TAIL_FILTERS: Final = (
 )
 
 SYMBOL_LEGEND: Final = (
-    ("1 2✕ 3!", "assigned replicas: 2 is down, 3 is up but out of sync"),
+    ("1? 2✕ 3!", "replicas: 1 not responding, 2 down, 3 out of sync"),
     ("◆", "the active controller"),
     ("✕ ▲ ▼", "a broker that is missing, fenced or shutting down"),
     ("▁▂▅█", "messages per second, one cell per second; · means no data"),

@@ -20,8 +20,8 @@ from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
 COLUMNS: Final = (
     ColumnSpec("node", "NODE", 7),
     ColumnSpec("rack", "RACK", 10, min_width=4, rank=4),
-    ColumnSpec("answer", "SAFE?", 9, holds_status=True, label="safe"),
-    ColumnSpec("why", "IF STOPPED NOW", 46, grow=True, min_width=36),
+    ColumnSpec("answer", "SAFE?", 13, holds_status=True, label="safe"),
+    ColumnSpec("why", "IF STOPPED NOW", 46, grow=True, min_width=32),
     ColumnSpec("down", "OFFLINE", 7, Align.RIGHT, rank=2),
     ColumnSpec("refuses", "UNDER MIN ISR", 13, Align.RIGHT, rank=1),
     ColumnSpec("edge", "AT MIN ISR", 11, Align.RIGHT, rank=3),
@@ -30,7 +30,7 @@ COLUMNS: Final = (
 )
 VERDICT_TONES: Final = {
     "yes": Tone.GOOD,
-    "yes, but": Tone.WARN,
+    "causes outage": Tone.WARN,
     "no": Tone.BAD,
     "unknown": Tone.WARN,
     "wait": Tone.WARN,
@@ -47,7 +47,7 @@ _SHORT_REASONS: Final = {
 _NO_COUNTS: Final = (TextRun(""),) * 4
 _VERDICT_SYMBOLS: Final = {
     "yes": "●",
-    "yes, but": "▲",
+    "causes outage": "▲",
     "no": "✕",
     "unknown": "?",
     "wait": "○",
@@ -70,7 +70,7 @@ def verdict_label(verdict: StopVerdict, *, is_sure: bool, is_held: bool = False)
         return "wait"
     if verdict.blocks or not is_sure:
         return "checking"
-    return "yes, but" if verdict.warnings else "yes"
+    return "causes outage" if verdict.warnings else "yes"
 
 
 def rows(looked: StopPollResult, turns: RollingRestart, now: float, marks: Collection[Hashable]) -> list[Row]:

@@ -45,7 +45,7 @@ class MayStopView(DetailedTableView):
     ABOUT = HelpPage(
         "Check whether a node is safe to stop, and follow a rolling restart.",
         (
-            ("SAFE?", "yes, but: unavoidable impact; wait: see Rolling restart"),
+            ("SAFE?", "causes outage: unavoidable; wait: see Rolling restart"),
             ("OFFLINE", "partitions that would be unavailable for reads and writes"),
             ("UNDER MIN ISR", "would reject acks=all writes and serve no new records"),
             ("AT MIN ISR", "would be unwritable or offline after one more failure"),

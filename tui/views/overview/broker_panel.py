@@ -7,18 +7,13 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode, QuorumReplica
+from ktui.adapters.cluster.node_states import NodeCondition, broker_health, voter_health
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import sparkline_samples
-from ktui.tui.text.formats import UNKNOWN, age, number, rate
-from ktui.tui.text.labels import (
-    BROKER_STATE_LABELS,
-    BROKER_STATE_SYMBOLS,
-    CONTROLLER_SYMBOL,
-    MODE_LABELS,
-    STATE_TONE,
-    release_label,
-)
-from ktui.tui.text.quorum_lag import describe_replica_lag, has_current_log, lagging_voters, majority_status
+from ktui.tui.text.formats import UNKNOWN, number, rate
+from ktui.tui.text.labels import CONTROLLER_SYMBOL, MODE_LABELS, release_label
+from ktui.tui.text.node_states import node_label, node_symbol
+from ktui.tui.text.quorum_lag import describe_replica_lag, lagging_voters, majority_status
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
@@ -51,7 +46,7 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     cluster_rows += [PanelRow(line) for line in _cluster_info_lines(snapshot, is_replay=facts.is_replay)]
     brokers = snapshot.brokers
     if len(brokers) > rows:
-        brokers = tuple(sorted(brokers, key=lambda broker: broker.state is BrokerState.UP))[: rows - 1]
+        brokers = tuple(sorted(brokers, key=lambda broker: broker_health(snapshot, broker).is_up))[: rows - 1]
     max_leaders = max((share.leaders for share in snapshot.shares.values()), default=0)
     spare = rows - max(1, len(brokers)) - len(cluster_rows) - 1
     shown = [] if brokers else [PanelRow((TextRun("no brokers yet", Tone.MUTED),))]
@@ -96,23 +91,23 @@ def _broker_line(facts: OverviewFacts, broker: Broker, max_leaders: int, width: 
     """Format a broker's state, leader count and disk usage, such as `● 1 r1  ━━━━━━━──── 70  ━━━━── 70%`."""
     snapshot = facts.snapshot
     share = snapshot.shares.get(broker.id, BrokerShare())
-    symbol = TextRun(f"{BROKER_STATE_SYMBOLS[broker.state]} ", _symbol_tone(snapshot, broker))
+    health = broker_health(snapshot, broker)
+    symbol = TextRun(f"{node_symbol(health).text} ", _symbol_tone(snapshot, broker))
     name = (
         symbol,
         TextRun(f"{broker.id:<{_id_width(snapshot)}}", Tone.TITLE),
         TextRun(fit(safe(broker.rack or ""), _RACK_WIDTH - 1) + " ", Tone.MUTED),
     )
     if broker.state is not BrokerState.UP:
-        since = "" if broker.since is None else f" {age(facts.now - broker.since)}"
         out_of_sync = f"   {share.replicas - share.in_sync:,} out of sync" if snapshot.knows_topics else ""
         status = (
-            TextRun(f"{BROKER_STATE_LABELS[broker.state]}{since}", STATE_TONE[broker.state]),
+            node_label(health, facts.now),
             TextRun(out_of_sync, Tone.WARN),
         )
         fits = cell_width((*name, *status)) <= width
         return (*name, *status) if fits else (*name[:-1], *status)
-    if snapshot.is_unanswered:
-        return (*name, TextRun(UNKNOWN, Tone.BAD))
+    if not health.is_up:
+        return (*name, node_label(health, facts.now))
     bar = _bar_width(width, _id_width(facts.snapshot))
     leaders = number(share.leaders) if snapshot.knows_topics else UNKNOWN
     return (
@@ -136,8 +131,8 @@ def _traffic_line(facts: OverviewFacts, broker: Broker, width: int) -> Line:
 
 def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:
     """Return the colour of a broker's state symbol, which is highlighted for the controller."""
-    if broker.state is not BrokerState.UP:
-        return STATE_TONE[broker.state]
+    if not (health := broker_health(snapshot, broker)).is_up:
+        return node_symbol(health).tone
     return Tone.ACCENT if is_controller(snapshot, broker.id) else Tone.GOOD
 
 
@@ -166,7 +161,7 @@ def _controller_lines(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:
     yield wide if cell_width(wide) <= width else narrow
     lagging = lagging_voters(snapshot)
     if lagging:
-        yield (TextRun("; ".join(map(describe_replica_lag, lagging)), Tone.WARN),)
+        yield (TextRun("; ".join(_describe_voter(snapshot, voter) for voter in lagging), Tone.WARN),)
     majority = majority_status(quorum)
     yield (TextRun(majority.text, Tone.MUTED if majority.tone is Tone.NORMAL else majority.tone),)
 
@@ -177,6 +172,8 @@ def _controller_summary(snapshot: ClusterSnapshot) -> Line:
     This is used when the controller rows do not fit.
     """
     quorum = snapshot.quorum
+    if snapshot.has_no_controller:
+        return (TextRun("  no controller", Tone.BAD),)
     if quorum is None or snapshot.controller is None:
         return (TextRun("  controller "), _controller_label(snapshot))
     voters = len(quorum.voters)
@@ -192,10 +189,15 @@ def _voter_label(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int
     """Format a quorum voter's ID with a symbol for its status."""
     if voter.id == leader_id:
         return (TextRun(f"{CONTROLLER_SYMBOL} {voter.id} leader", Tone.ACCENT),)
-    symbol, tone = {True: ("●", Tone.GOOD), False: ("▲", Tone.BAD), None: (UNKNOWN, Tone.MUTED)}[
-        has_current_log(snapshot, voter)
-    ]
-    return TextRun(symbol, tone), TextRun(f" {voter.id}")
+    return node_symbol(voter_health(snapshot, voter)), TextRun(f" {voter.id}")
+
+
+def _describe_voter(snapshot: ClusterSnapshot, voter: QuorumReplica) -> str:
+    """Describe a voter that is not caught up."""
+    health = voter_health(snapshot, voter)
+    if health.condition is NodeCondition.LAGGING:
+        return describe_replica_lag(voter)
+    return f"{voter.id} {node_label(health).text}"
 
 
 def _controller_label(snapshot: ClusterSnapshot) -> TextRun:

@@ -49,7 +49,7 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
         title = (*title, TextRun(f"  {address_and_rack(broker)}".rstrip(), Tone.MUTED))
     rows = (
         *_impact_rows(facts, worst, width),
-        PanelRow(next_step_line(worst, facts.snapshot, facts.hint, width)),
+        PanelRow(next_step_line(worst, facts.snapshot, facts.hint, width, facts.problems.problems)),
         *_other_problem_rows(facts, width),
     )
     return Panel(title, _duration_note(facts, worst), rows, RowLink(problem_location(worst), "all"), tone)

@@ -121,7 +121,7 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext)
         epoch_cell(partition),
         look.rates.cell((topic.name, partition.index)),
         size_cell(size_bytes, Tone.NORMAL if size_bytes else Tone.MUTED),
-        health_cell(topic, partition),
+        look.states.stall(topic.name, partition.index) or health_cell(topic, partition),
     )
     symbol = CHANGED_SIGN if changed else ""
     if not look.with_topic:

@@ -72,7 +72,9 @@ def detail_lines(
         for line in problem_summary_lines(caused[:MAX_CAUSED_PROBLEMS], text_width, key):
             yield (_INDENT, *line)
     yield ()
-    yield from _wrap_and_indent(next_step_line(problem, snapshot, key, text_width), text_width)
+    yield from _wrap_and_indent(
+        next_step_line(problem, snapshot, key, text_width, problems.problems), text_width
+    )
     if problem.kind is ProblemKind.DISK_FULL:
         yield from _wrap_and_indent(_OTHER_REMEDIES, text_width)
     if offers_unclean_election(problem, snapshot) and (elect := key("elect-unclean")):
@@ -88,7 +90,7 @@ def offers_unclean_election(problem: Problem, snapshot: ClusterSnapshot) -> bool
     """Return whether the cluster can run an election, and one of the problem's offline partitions has a replica
     that is alive: on a broker that is up, and not in a failed log directory.
     """
-    if not problem.effect.offline or problem.kind in _NO_ELECTIONS:
+    if not problem.effect.offline or problem.kind in _NO_ELECTIONS or snapshot.is_metadata_frozen:
         return False
     up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}
     topic = None if problem.about.topic is None else snapshot.topics.get(problem.about.topic)

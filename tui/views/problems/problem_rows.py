@@ -184,7 +184,11 @@ class ProblemListRows:
         """
         runs = next_step_runs(problem, self._key_hint)
         is_long = cell_width(runs) > _NEXT.width and self._width < BARS_MIN_WIDTH
-        if not is_long or problem.next not in (SuggestedAction.START, SuggestedAction.UNREGISTER):
+        if (
+            not is_long
+            or problem.blocked_by
+            or problem.next not in (SuggestedAction.START, SuggestedAction.UNREGISTER)
+        ):
             return runs
         if problem.start_first:
             return (TextRun(f"start {','.join(map(str, problem.start_first))} first"),)

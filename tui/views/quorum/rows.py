@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import (
@@ -13,7 +13,15 @@ from ktui.adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
+from ktui.adapters.cluster.node_states import (
+    NodeCondition,
+    broker_health,
+    observer_health,
+    probed_voter_health,
+    voter_health,
+)
 from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.adapters.problems.model import Problem
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
@@ -23,8 +31,9 @@ from ktui.tui.problems.descriptions import (
 )
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.formats import UNKNOWN, age, number
-from ktui.tui.text.labels import BROKER_STATE_LABELS, BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL, STATE_TONE
+from ktui.tui.text.labels import BROKER_STATE_SYMBOLS, CONTROLLER_SYMBOL
 from ktui.tui.text.migration import migration_lines
+from ktui.tui.text.node_states import node_label, node_symbol
 from ktui.tui.text.quorum_lag import MAX_VOTER_LAG_S, has_current_log, majority_status
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
@@ -35,13 +44,14 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 COLUMNS: Final = (
     ColumnSpec("id", "ID", 5, Align.RIGHT),
     ColumnSpec("role", "ROLE", 8),
-    ColumnSpec("state", "STATE", 13, holds_status=True),
+    ColumnSpec("state", "STATE", 14, holds_status=True),
     ColumnSpec("offset", "LOG END", 11, Align.RIGHT),
     ColumnSpec("lag", "LAG", 7, Align.RIGHT),
     ColumnSpec("age", "LAST SEEN", 10, Align.RIGHT, unit="s ago"),
     ColumnSpec("endpoint", "ADDRESS", 22, min_width=15, rank=1),
     ColumnSpec("reason", "NOTE", 30, min_width=20, grow=True, rank=2),
 )
+_SILENT: Final = (NodeCondition.DOWN, NodeCondition.NOT_RESPONDING)
 MISSING_SYMBOL: Final = BROKER_STATE_SYMBOLS[BrokerState.MISSING]
 
 
@@ -65,8 +75,10 @@ def rows(
     }
     addresses = {broker.id: f"{broker.host}:{broker.port}" for broker in snapshot.brokers if broker.host}
     return [
-        _unresponsive_voter_row(unresponsive[replica.id], times, now)
-        if role == "voter" and replica.id in unresponsive and has_current_log(snapshot, replica) is False
+        _unresponsive_voter_row(snapshot, unresponsive[replica.id], times, now)
+        if role == "voter"
+        and replica.id in unresponsive
+        and voter_health(snapshot, replica).condition in _SILENT
         else _replica_row(
             snapshot, replica, role, quorum, addresses.get(replica.id) if role == "observer" else None
         )
@@ -81,22 +93,22 @@ def _leaderless_voter_rows(snapshot: ClusterSnapshot, times: TimeFormatter, now:
         yield (
             _responding_voter_row(controller)
             if controller.answers
-            else _unresponsive_voter_row(controller, times, now)
+            else _unresponsive_voter_row(snapshot, controller, times, now)
         )
 
 
-def _unresponsive_voter_row(controller: ControllerProbe, times: TimeFormatter, now: float) -> Row:
+def _unresponsive_voter_row(
+    snapshot: ClusterSnapshot, controller: ControllerProbe, times: TimeFormatter, now: float
+) -> Row:
     """Return the row for a controller that is down or unreachable."""
-    if controller.answers is None:
-        state, last_seen = TextRun("unreachable", Tone.WARN), UNKNOWN
-    elif controller.since is None:
-        state, last_seen = TextRun("no response", Tone.BAD), UNKNOWN
-    else:
-        state, last_seen = (
-            TextRun(f"down for {age(now - controller.since)}", Tone.BAD),
-            times.clock(controller.since),
-        )
-    symbol = TextRun(MISSING_SYMBOL if controller.answers is False else "", Tone.BAD)
+    health = probed_voter_health(snapshot, controller)
+    state, symbol = (
+        node_label(health, now if health.condition is NodeCondition.DOWN else None),
+        node_symbol(health),
+    )
+    last_seen = (
+        UNKNOWN if controller.answers is None or controller.since is None else times.clock(controller.since)
+    )
     return _voter_row(
         controller,
         state,
@@ -148,10 +160,8 @@ def _leaderless_observer_rows(snapshot: ClusterSnapshot) -> Iterator[Row]:
     for broker in snapshot.brokers:
         if broker.id not in voters:
             unknown = TextRun(UNKNOWN, Tone.MUTED)
-            state = TextRun(BROKER_STATE_LABELS[broker.state], STATE_TONE[broker.state])
-            is_up = broker.state is BrokerState.UP
-            if is_up:
-                state = unknown if snapshot.is_unanswered else TextRun("waiting", Tone.MUTED)
+            health = broker_health(snapshot, broker)
+            state = TextRun("waiting", Tone.MUTED) if health.is_up else node_label(health)
             address = f"{broker.host}:{broker.port}" if broker.host else UNKNOWN
             cells = (
                 TextRun(str(broker.id)),
@@ -159,7 +169,7 @@ def _leaderless_observer_rows(snapshot: ClusterSnapshot) -> Iterator[Row]:
                 state,
                 unknown,
                 unknown,
-                TextRun("now", Tone.MUTED, value=0) if is_up and not snapshot.is_unanswered else unknown,
+                TextRun("now", Tone.MUTED, value=0) if health.is_up else unknown,
                 TextRun(safe(address), Tone.MUTED),
                 TextRun(""),
             )
@@ -175,19 +185,12 @@ def _replica_row(
     """
     is_leader = replica.id == quorum.leader_id
     caught_up = has_current_log(snapshot, replica)
-    state = {
-        True: TextRun("caught up", Tone.MUTED),
-        False: TextRun("lagging", Tone.BAD),
-        None: TextRun(UNKNOWN),
-    }[caught_up]
-    broker = snapshot.broker(replica.id)
-    if broker is not None and broker.state is BrokerState.MISSING:
-        state = TextRun("missing", Tone.BAD)
+    health = (voter_health if role == "voter" else observer_health)(snapshot, replica)
     seconds = replica.caught_up_age_s
     cells = (
         TextRun(str(replica.id)),
         TextRun(role, Tone.MUTED),
-        TextRun("leader", Tone.ACCENT) if is_leader else state,
+        node_label(health),
         TextRun(number(replica.log_end_offset)),
         TextRun(number(replica.lag_records), Tone.NORMAL if caught_up is False else Tone.MUTED),
         TextRun(UNKNOWN if seconds is None else _format_caught_up_age(seconds), Tone.MUTED, value=seconds),
@@ -203,19 +206,23 @@ def _format_caught_up_age(seconds: float) -> str:
 
 
 def summary_lines(
-    snapshot: ClusterSnapshot, times: TimeFormatter, now: float, width: int = 80
+    snapshot: ClusterSnapshot,
+    times: TimeFormatter,
+    now: float,
+    width: int = 80,
+    problems: Sequence[Problem] = (),
 ) -> tuple[Line, ...]:
     """Return the lines above the table, which describe the leader, the quorum's health and the metadata version."""
-    return tuple(_iter_summary_lines(snapshot, times, now, width))
+    return tuple(_iter_summary_lines(snapshot, times, now, width, problems))
 
 
 def _iter_summary_lines(
-    snapshot: ClusterSnapshot, times: TimeFormatter, now: float, width: int
+    snapshot: ClusterSnapshot, times: TimeFormatter, now: float, width: int, problems: Sequence[Problem]
 ) -> Iterator[Line]:
     """Yield the summary: any migration status, then the outage, the quorum state or the controller."""
     if snapshot.mode is Mode.MIGRATING:
         yield from migration_lines(snapshot, now)
-    outage = summarize_outage(snapshot, times)
+    outage = summarize_outage(snapshot, times, problems)
     if outage is not None:
         yield line(TextRun(f"{MISSING_SYMBOL} {outage.headline}", Tone.BAD))
         yield ()

@@ -68,7 +68,9 @@ class QuorumView(TableView):
     def update_view(self) -> None:
         """Refresh the summary and the leader history, and hide the table if there is no quorum to list."""
         snapshot = self.state.snapshot
-        lines = quorum.summary_lines(snapshot, self.state.times, self.state.now(), self.available_width)
+        lines = quorum.summary_lines(
+            snapshot, self.state.times, self.state.now(), self.available_width, self.state.problems.problems
+        )
         has_table = snapshot.quorum is not None or bool(snapshot.controllers)
         is_outage_explained = snapshot.has_no_controller and snapshot.mode is Mode.KRAFT
         if not has_table and not is_outage_explained:

@@ -7,12 +7,14 @@ from typing import Final
 
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import RateRenderer, sparkline_samples
 from ktui.tui.text.formats import UNKNOWN, counted, duration_ms, number, rate, size_with_unit, topic_id
 from ktui.tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS, topic_health_text
+from ktui.tui.text.node_states import topic_stall_label
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
@@ -47,7 +49,8 @@ def summary_lines(snapshot: ClusterSnapshot, topic: Topic, look: RateRenderer = 
         *_retention_labels(topic),
     )
     traffic = (_throughput_line(topic, look),) if look.rates is not EMPTY_RATES else ()
-    return line("   ".join(properties)), tuple(_health_summary(topic)), *traffic
+    stalled = topic_stall_label(Stalls.from_snapshot(snapshot), topic)
+    return line("   ".join(properties)), (stalled,) if stalled else tuple(_health_summary(topic)), *traffic
 
 
 def _retention_labels(topic: Topic) -> Iterator[str]:

@@ -9,6 +9,7 @@ from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
@@ -27,6 +28,7 @@ from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import SortKey, health_sort_key, sort_topics
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
 from ktui.tui.text.labels import topic_health_text
+from ktui.tui.text.node_states import topic_stall_label
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
@@ -115,6 +117,7 @@ class TopicRowContext:
     written: LastWrites = NO_LAST_WRITES
     has_more_brokers: bool = False
     """Whether the cluster has several brokers, so that a topic could have more than one replica."""
+    stalls: Stalls | None = None
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot, problems: ProblemsSnapshot) -> TopicRowContext:
@@ -125,6 +128,7 @@ class TopicRowContext:
             deletions={topic.name: describe_deletion(topic, snapshot) for topic in snapshot.topics.deleting},
             problems=problems,
             has_more_brokers=len(snapshot.brokers) > 1,
+            stalls=Stalls.from_snapshot(snapshot),
         )
 
     def has_single_replica_warning(self, name: str) -> bool:
@@ -214,6 +218,7 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         (look.rates.ordered_by or look.rates.rates).bytes_per_s(topic.name),
     )
     partitions, replication_factor, min_isr, health, retention_cell = _fixed_cells(topic)
+    health = topic_stall_label(look.stalls, topic) or health
     warning = TextRun("")
     if topic.replication_factor == 1 and look.has_more_brokers:
         warning = TextRun(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning

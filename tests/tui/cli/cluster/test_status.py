@@ -49,7 +49,7 @@ def test_brokers_that_do_not_answer_are_not_called_up() -> None:
     unanswered = replace(small(), faults=(ReadFailure(*NO_BROKER, "silent", NOW, blocks=True),))
     lines = status_lines(unanswered, limit=None)
     assert "Brokers     0 of 3 responding; the details below may be out of date" in lines
-    assert sum("no response" in line for line in lines) == 3
+    assert sum("not responding" in line for line in lines) == 3
     assert health_exit_code(small()) == 0
     assert health_exit_code(unanswered) == 1
 

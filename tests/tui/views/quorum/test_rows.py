@@ -134,7 +134,7 @@ def test_those_behind_in_words() -> None:
         "102 lagging 1m, 400 records",
         "103 lagging 1m, 400 records",
     ]
-    assert "102 LAGGING" in plain(brokers.controllers_line(BEHIND))
+    assert "102 lagging" in plain(brokers.controllers_line(BEHIND))
 
 
 def test_a_controller_that_is_not_heard_of_is_behind_unless_the_leader_is_new() -> None:
@@ -142,7 +142,7 @@ def test_a_controller_that_is_not_heard_of_is_behind_unless_the_leader_is_new() 
     assert [*map(quorum_lag.describe_replica_lag, quorum_lag.lagging_voters(gone))] == [
         "103 is not responding"
     ]
-    assert "103 LAGGING" in plain(brokers.controllers_line(gone))
+    assert "103 lagging" in plain(brokers.controllers_line(gone))
     assert [plain(row.cells[2]) for row in quorum.rows(gone)][2] == "lagging"
     assert gone.controller is not None
     elected = replace(gone, controller=replace(gone.controller, since=NOW - 1))
@@ -160,4 +160,7 @@ def test_brokers_that_do_not_answer_are_not_said_to_wait() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
     seen = replace(no_quorum().snapshot, faults=(silence,))
     observers = [row for row in quorum.rows(seen, UTC, NOW) if plain(row.cells[1]) == "observer"]
-    assert {(plain(row.cells[2]), plain(row.cells[5])) for row in observers} == {("?", "?"), ("missing", "?")}
+    assert {(plain(row.cells[2]), plain(row.cells[5])) for row in observers} == {
+        ("not responding", "?"),
+        ("missing", "?"),
+    }

@@ -1,0 +1,127 @@
+"""Decides the state of each broker and voter. Problems, screens and `ktui status` all show these values.
+
+`Broker.state` is what the cluster says about a broker. The state here adds what ktui has observed itself.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from enum import StrEnum
+from typing import NamedTuple
+
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, ControllerProbe, QuorumReplica
+from ktui.adapters.cluster.problems.quorum_lag import has_current_log
+
+
+class NodeCondition(StrEnum):
+    """The state of a broker, or of a voter or observer of the metadata log."""
+
+    UP = "up"
+    NOT_RESPONDING = "not-responding"
+    """The cluster lists the broker as active, but it does not respond to ktui."""
+    FENCED = "fenced"
+    SHUTTING_DOWN = "shutting-down"
+    MISSING = "missing"
+    LEADER = "leader"
+    CAUGHT_UP = "caught-up"
+    LAGGING = "lagging"
+    RESPONDING = "responding"
+    """The voter responds while the quorum has no leader."""
+    DOWN = "down"
+    """The voter neither follows a leader nor responds."""
+    UNREACHABLE = "unreachable"
+    """There is no route from this machine to the node, which may be healthy."""
+    UNKNOWN = "unknown"
+
+
+class NodeHealth(NamedTuple):
+    """A node's state, and when the node entered it, if that is known."""
+
+    condition: NodeCondition
+    since: float | None = None
+
+    @property
+    def is_up(self) -> bool:
+        return self.condition is NodeCondition.UP
+
+
+def broker_health(snapshot: ClusterSnapshot, broker: Broker) -> NodeHealth:
+    """Return the state of a broker."""
+    if broker.state is BrokerState.UP:
+        if snapshot.authentication_fault is not None:
+            return NodeHealth(NodeCondition.UNKNOWN)
+        if snapshot.listener_fault is not None:
+            return NodeHealth(NodeCondition.UNREACHABLE)
+        if snapshot.is_unanswered or broker.silent_since is not None:
+            return NodeHealth(NodeCondition.NOT_RESPONDING, broker.silent_since)
+    return NodeHealth(NodeCondition(broker.state), broker.since)
+
+
+def brokers_in(snapshot: ClusterSnapshot, condition: NodeCondition) -> frozenset[int]:
+    """Return the IDs of the brokers that are in this state."""
+    return frozenset(
+        broker.id for broker in snapshot.brokers if broker_health(snapshot, broker).condition is condition
+    )
+
+
+def count_brokers_up(snapshot: ClusterSnapshot) -> int:
+    """Return the number of brokers that are active and respond."""
+    return len(brokers_in(snapshot, NodeCondition.UP))
+
+
+def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:
+    """Return the state of a voter while the quorum has a leader."""
+    if snapshot.quorum is not None and voter.id == snapshot.quorum.leader_id:
+        return NodeHealth(NodeCondition.LEADER)
+    replication = _replication_health(snapshot, voter)
+    probe = next((probe for probe in snapshot.controllers if probe.id == voter.id), None)
+    is_lagging = replication.condition is NodeCondition.LAGGING
+    if is_lagging and probe is not None and probe.answers is False and _reaches_any(snapshot.controllers):
+        return probed_voter_health(snapshot, probe)
+    broker = snapshot.broker(voter.id)
+    if broker is not None and broker.state is BrokerState.MISSING and not (probe and probe.answers):
+        return NodeHealth(NodeCondition.DOWN, broker.since)
+    return replication
+
+
+def probed_voter_health(snapshot: ClusterSnapshot, probe: ControllerProbe) -> NodeHealth:
+    """Return the state of a voter from a direct query. A silent combined node has one state for both roles."""
+    if probe.answers is not False:
+        return NodeHealth(NodeCondition.RESPONDING if probe.answers else NodeCondition.UNREACHABLE)
+    broker = None if probe.id is None else snapshot.broker(probe.id)
+    if broker and (health := broker_health(snapshot, broker)).condition is NodeCondition.NOT_RESPONDING:
+        return health
+    if probe.since is None and not _reaches_any(snapshot.controllers):
+        return NodeHealth(NodeCondition.NOT_RESPONDING)
+    return NodeHealth(NodeCondition.DOWN, probe.since)
+
+
+def observer_health(snapshot: ClusterSnapshot, observer: QuorumReplica) -> NodeHealth:
+    """Return the state of an observer. The leader keeps listing a broker for minutes after it has died."""
+    if (broker := snapshot.broker(observer.id)) is not None:
+        health = broker_health(snapshot, broker)
+        if health.condition in (NodeCondition.MISSING, NodeCondition.NOT_RESPONDING):
+            return health
+    return _replication_health(snapshot, observer)
+
+
+def without_down_controller(snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    """Return the snapshot without a controller that is down. Without ZooKeeper, brokers keep naming the last one."""
+    controller = snapshot.controller
+    if controller is None or controller.source == "quorum" or not snapshot.is_metadata_frozen:
+        return snapshot
+    broker = snapshot.broker(controller.id)
+    if broker is None or (broker.state is BrokerState.UP and broker.silent_since is None):
+        return snapshot
+    return replace(snapshot, controller=None, controller_reason=f"no response from {broker.id}")
+
+
+def _reaches_any(probes: Sequence[ControllerProbe]) -> bool:
+    """Return whether some controller responds, which rules out a firewall in front of all of them."""
+    return any(probe.answers for probe in probes)
+
+
+def _replication_health(snapshot: ClusterSnapshot, replica: QuorumReplica) -> NodeHealth:
+    conditions = {True: NodeCondition.CAUGHT_UP, False: NodeCondition.LAGGING, None: NodeCondition.UNKNOWN}
+    return NodeHealth(conditions[has_current_log(snapshot, replica)])

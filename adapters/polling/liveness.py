@@ -1,0 +1,81 @@
+"""Finds brokers that the cluster lists as active, but that do not respond.
+
+Kafka notices a hung broker only when its session expires, and never while there is no controller.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Collection, Mapping
+from itertools import count
+from typing import Final
+
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.common.errors import AdapterError, ConnectError
+from ktui.adapters.polling.each_controller import is_node_responding
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
+
+PERIOD_S: Final = 1.0
+ROUTINE_EVERY: Final = 3
+"""Every third poll probes one broker in turn, in case no other poller has a reason to contact it."""
+
+
+class LivenessPoller(Poller):
+    """A poller that probes each broker after a request to it has failed, and reports it if the probe fails too."""
+
+    what = "liveness"
+    is_vital = True
+
+    def __init__(self, state: PollState, on_change: Callable[[], None]) -> None:
+        super().__init__(state)
+        self._on_change = on_change
+        self._polls = count(1)
+        self._failing_since: dict[int, float] = {}
+
+    def period_s(self) -> float:
+        return PERIOD_S
+
+    async def poll(self) -> None:
+        up = self.state.up
+        self._failing_since = {broker: at for broker, at in self._failing_since.items() if broker in up}
+        for broker in up:
+            if silence_s := self.state.pool.silence_s(broker):
+                self._failing_since.setdefault(broker, time.time() - silence_s)
+        turn, remainder = divmod(next(self._polls), ROUTINE_EVERY)
+        routine = [up[turn % len(up)]] if up and not remainder else []
+        await asyncio.gather(*map(self._probe, {*self._failing_since, *routine}))
+        self._report({broker: at for broker, at in self.state.silent.items() if broker in self.state.up})
+
+    async def confirm(self, suspects: Collection[int]) -> Mapping[int, float]:
+        """Probe brokers that have just failed a request, and return since when each silent broker is silent."""
+        for broker in suspects:
+            self._failing_since.setdefault(broker, time.time())
+        await asyncio.gather(*(self._probe(broker) for broker in suspects if broker not in self.state.silent))
+        return self.state.silent
+
+    async def _probe(self, broker: int) -> None:
+        since, sent_at = self._failing_since.get(broker), time.time()
+        if not await self._is_silent(broker):
+            self._failing_since.pop(broker, None)
+            self._report({other: at for other, at in self.state.silent.items() if other != broker})
+        elif since is None:
+            self._failing_since.setdefault(broker, sent_at)
+        else:
+            self._report({broker: since, **self.state.silent})
+
+    async def _is_silent(self, broker: int) -> bool:
+        """Send a probe. A timeout counts only as silence, which excludes latency, logins and ktui's own pauses."""
+        pool = self.state.pool
+        try:
+            await api_versions(pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S, is_urgent=True))
+        except AdapterError as error:
+            is_rejected = isinstance(error, ConnectError) and not error.is_silent
+            return is_node_responding(error) is False and (is_rejected or pool.silence_s(broker) > 0)
+        return False
+
+    def _report(self, silent: Mapping[int, float]) -> None:
+        if silent != self.state.silent:
+            self.state.silent = silent
+            self._on_change()

@@ -1,0 +1,66 @@
+"""Orders the nodes that are down into one recovery list, in which each step can work after those before it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from typing import Final, TypeAlias
+
+from ktui.adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind, SuggestedAction
+
+RecoveryStep: TypeAlias = tuple[Problem, ...]
+"""Problems of one kind that can be fixed in any order."""
+
+_ACTIONS: Final = (SuggestedAction.START, SuggestedAction.CHECK_BROKER)
+_BROKER_KINDS: Final = (ProblemKind.BROKER_NOT_RESPONDING, ProblemKind.BROKER_MISSING)
+
+
+def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
+    """Return the steps that bring all nodes back: ZooKeeper or the quorum, the brokers, then spare controllers."""
+    listed = [problem for problem in problems if problem.affects_health]
+    if any(problem.next is SuggestedAction.AUTHENTICATE for problem in listed):
+        return []  # the other problems may be out of date
+
+    def of(*kinds: ProblemKind) -> list[Problem]:
+        return [each for kind in kinds for each in listed if each.kind is kind and each.next in _ACTIONS]
+
+    brokers = of(*_BROKER_KINDS)
+    broker_ids = {problem.about.broker for problem in brokers}
+    steps: list[RecoveryStep] = []
+    voters: set[int] = set()
+    for problem in (each for kind in CONTROL_PLANE_KINDS for each in listed if each.kind is kind):
+        if problem.next is not SuggestedAction.START:
+            steps += [] if problem.explained_by else [(problem,)]
+        elif problem.about.controllers and broker_ids.issuperset(problem.about.controllers):
+            voters.update(problem.about.controllers)  # combined nodes, which return with their brokers
+        else:
+            steps.append((problem,))
+    if unreachable := of(ProblemKind.CLUSTER_UNREACHABLE):
+        return [*steps, tuple(unreachable)]
+    steps += _broker_steps([problem for problem in brokers if problem.about.broker in voters])
+    steps += _broker_steps([problem for problem in brokers if problem.about.broker not in voters])
+    return steps + [(each,) for each in of(ProblemKind.CONTROLLER_MISSING) if each.explained_by is None]
+
+
+def _broker_steps(pending: Sequence[Problem]) -> Iterator[RecoveryStep]:
+    """Yield the brokers in groups, each broker after those that have newer data."""
+    while pending:
+        ids = {problem.about.broker for problem in pending}
+        ready = [problem for problem in pending if ids.isdisjoint(problem.start_first or ())] or pending
+        step = {problem.key: problem for problem in ready if problem.kind is ready[0].kind}
+        yield tuple(sorted(step.values(), key=lambda problem: problem.about.broker or 0))
+        pending = [problem for problem in pending if problem.key not in step]
+
+
+def with_prerequisites(problems: Sequence[Problem]) -> list[Problem]:
+    """Mark the brokers that cannot rejoin until ZooKeeper or the quorum is back."""
+    lost = (each for kind in CONTROL_PLANE_KINDS for each in problems if each.kind is kind)
+    blocker = next((problem for problem in lost if problem.next is SuggestedAction.START), None)
+    return [
+        replace(problem, blocked_by=blocker.kind)
+        if blocker is not None
+        and problem.kind is ProblemKind.BROKER_MISSING
+        and problem.about.broker not in blocker.about.controllers
+        else problem
+        for problem in problems
+    ]

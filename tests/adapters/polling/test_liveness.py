@@ -1,0 +1,59 @@
+"""A broker is reported as silent only after two failed requests, and only for real silence."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind, NoResponseError
+from ktui.adapters.polling import liveness
+from ktui.adapters.polling.liveness import ROUTINE_EVERY, LivenessPoller
+from tests.adapters.polling.poll_states import NowhereLink, state
+
+TIMEOUT = NoResponseError("no response")
+REFUSED = ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
+REJECTED = ConnectError("host2:9092", ConnectStep.SASL, "wrong password", FailureKind.SASL)
+
+
+class Brokers:
+    """Three brokers, of which broker 2 fails with `error` and has been silent for `silence_s`."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, error: AdapterError | None, silence_s: float) -> None:
+        self.state, self.error, self.probed = state()[0], error, []
+        self.poller = LivenessPoller(self.state, lambda: None)
+        monkeypatch.setattr(liveness, "api_versions", self._respond)
+        monkeypatch.setattr(self.state.pool, "silence_s", lambda node: silence_s * (node == 2), raising=False)
+
+    async def _respond(self, link: NowhereLink) -> None:
+        self.probed.append(link.node)
+        if link.node == 2 and self.error is not None:
+            raise self.error
+
+
+@pytest.mark.parametrize(
+    ("error", "silence_s", "silent"),
+    [(TIMEOUT, 2, {2}), (REFUSED, 0, {2}), (TIMEOUT, 0, set()), (REJECTED, 0, set()), (None, 2, set())],
+    ids=["hung", "dead", "slow-link-or-pause", "rejected-login", "one-timeout"],
+)
+async def test_a_broker_is_silent_until_it_responds(monkeypatch, error, silence_s, silent) -> None:
+    brokers = Brokers(monkeypatch, error, silence_s)
+    for _ in range(4 * ROUTINE_EVERY):
+        await brokers.poller.poll()
+    assert brokers.state.silent.keys() == silent
+    brokers.error = None
+    await brokers.poller.poll()
+    assert not brokers.state.silent
+
+
+async def test_one_failed_request_is_not_enough(monkeypatch) -> None:
+    brokers = Brokers(monkeypatch, REFUSED, 0)
+    while 2 not in brokers.probed:
+        await brokers.poller.poll()
+    assert not brokers.state.silent
+    assert (await brokers.poller.confirm([2])).keys() == {2}
+
+
+async def test_healthy_brokers_are_probed_in_turn(monkeypatch) -> None:
+    brokers = Brokers(monkeypatch, None, 0)
+    for _ in range(3 * ROUTINE_EVERY):
+        await brokers.poller.poll()
+    assert sorted(brokers.probed) == [1, 2, 3]

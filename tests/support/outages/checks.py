@@ -1,0 +1,207 @@
+"""Compares rendered screens and `ktui status` with the truth. Each check yields its mismatches."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping
+from typing import Final
+
+from ktui.adapters.sandbox.spec import NodeStatus
+from tests.support.outages.truth import ClusterTruth
+
+RATE_TOLERANCE: Final = 0.15
+_STATE: Final = (
+    "up|caught up|leader|responding|no leader|waiting"
+    "|not responding|no response|missing|down|fenced|(?i:lagging)|unreachable"
+)
+_HEALTHY: Final = {"up", "caught up", "leader", "responding", "no leader", "waiting", "●", "◆"}
+_DOWN: Final = {"not responding", "no response", "missing", "down", "✕", "▲"}
+_WORKING: Final = ("ok", "under-replicated", "at min ISR")
+_BLOCKED: Final = ("offline", "under min ISR", "writes stalled", "not responding")
+_BROKER_ROWS: Final = {
+    "Overview": rf"│ [●▲✕▼] (\d) +(?:r\d +)?({_STATE}|)",
+    "Brokers": rf"(?m)^\W+(\d) \S+ +(?:r\d +)?({_STATE})",
+    "status": rf"(?m)^ +(\d)  \S+ +({_STATE})",
+}
+
+
+def _broker_states(name: str, screen: str) -> dict[int, str]:
+    return {int(node): state or "up" for node, state in re.findall(_BROKER_ROWS[name], screen)}
+
+
+def _quorum_states(screen: str) -> dict[int, str]:
+    return {int(node): state for node, state in re.findall(rf"(\d+) (?:voter|observer) +({_STATE})", screen)}
+
+
+def _voter_states(brokers_screen: str) -> dict[int, str]:
+    line = "".join(re.findall(r"(?m)^Controllers.*", brokers_screen))
+    return {int(node): state for node, state in re.findall(rf"(\d+) (?:◆ )?({_STATE})", line)}
+
+
+def _expect(what: str, shown: object, real: object) -> Iterator[str]:
+    if shown != real:
+        yield f"{what}: shown {shown}, really {real}"
+
+
+def _nodes(truth: ClusterTruth, nodes: Collection[NodeStatus], shown: Mapping[int, str]) -> Iterator[str]:
+    for node in nodes:
+        if shown.get(node.id) not in (_DOWN if node.name in truth.faults else _HEALTHY):
+            yield f"{node.name} ({truth.faults.get(node.name, 'running')}) is shown as {shown.get(node.id)}"
+
+
+def _controller(truth: ClusterTruth, pattern: str, screen: str) -> Iterator[str]:
+    shown = set(map(int, re.findall(pattern, screen)))
+    if shown or truth.has_majority():
+        yield from _expect("controller", shown, {truth.controller()} - {None})
+
+
+def _working_count(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    """Check the Working line, which describes a cluster without ZooKeeper or a quorum."""
+    if not truth.has_majority() and truth.running(truth.brokers):
+        line = "".join(re.findall(r"Working .*", screen))
+        counted = re.search(r"(\d+) of \d+ partitions", line)
+        shown = int(counted[1]) if counted else len(truth.writers) if "producing" in line else None
+        yield from _expect("writable partitions", shown, sum(map(bool, truth.writable().values())))
+
+
+def _blame(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    """Check that no running node is named as a cause or in a next step."""
+    named = re.findall(r"(?:needs|start|check) (?:broker|controller) (\d+)", screen)
+    named += re.findall(
+        r"(?:[Bb]roker|controller) (\d+) is (?:missing|not responding|fenced|lagging)", screen
+    )
+    if blamed := set(map(int, named)) & truth.running([*truth.brokers, *truth.voters]):
+        yield f"running nodes are blamed: {blamed}"
+
+
+def throughput(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    """Check the rate in the title bar. A partition that accepts writes is readable, so a bound must cover it."""
+    written = sum(writer.rate() for writer in truth.writers)
+    shown = re.search(r"(≥ ?)?([\d.]+) msg/s", screen.partition("\n")[0])
+    if shown is None:
+        if written or not truth.faults:
+            yield f"throughput is unknown, really {written}"
+    elif abs(float(shown[2]) - written) > RATE_TOLERANCE * written or (shown[1] and not truth.faults):
+        yield f"throughput: shown {shown[0]}, really {written}"
+
+
+def idle_overview(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    """Check that the rate and the right edge of the chart have dropped after the traffic stopped."""
+    yield from throughput(truth, screen)
+    if any(writer.rate() for writer in truth.writers):
+        yield "records are still being written"
+    if len(re.findall(r"(?m)^│[^│]*[⠁-⣿▒] {1,2}│", screen)) > 1:
+        yield "the chart shows traffic at its right edge"
+
+
+def title_bar(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    title, running = screen.partition("\n")[0], len(truth.running(truth.brokers))
+    yield from _expect("title says OK", " OK" in title, not truth.faults)
+    if not re.search(rf"{running or '[0?]'}/{len(truth.brokers)} brokers", title):
+        yield f"the title does not count {running} running brokers"
+    if running:
+        names_quorum = "no active controller" in title or "ZooKeeper" in title
+        yield from _expect("title names a lost quorum", names_quorum, not truth.has_majority())
+
+
+def overview(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    yield from _nodes(truth, truth.brokers, _broker_states("Overview", screen))
+    if truth.has_majority():
+        marks = re.findall(r"([●◆▲✕]) (\d+)", "".join(re.findall(r"│ Controllers.*", screen)))
+        yield from _nodes(truth, truth.voters, {int(node): mark for mark, node in marks})
+    yield from _controller(truth, r"◆ (?:controller )?(\d+)", screen)
+    yield from _working_count(truth, screen)
+    yield from _blame(truth, screen)
+    yield from throughput(truth, screen)
+
+
+def brokers(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    yield from _nodes(truth, truth.brokers, _broker_states("Brokers", screen))
+    if truth.has_majority():
+        yield from _nodes(truth, truth.voters, _voter_states(screen))
+    yield from _controller(truth, r"(\d+) ◆ leader" if truth.voters else r"◆ +(\d+) ", screen)
+    yield from _blame(truth, screen)
+
+
+def partitions(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    running = truth.running(truth.brokers)
+    for name, is_writable in truth.writable().items():
+        row = re.search(name.replace("-", " +") + r" +(\w+)\*? +((?:\d[✕!?]? )+).*", screen)
+        if row is None or is_writable is None:
+            yield f"{name} has no row, or no write has finished"
+            continue
+        if not row[0].endswith(_WORKING if is_writable else _BLOCKED):
+            yield f"{name} {'accepts' if is_writable else 'does not accept'} writes"
+        if is_writable:
+            yield from _expect(f"leader of {name}", row[1], str(truth.leaders.get(name)))
+        for replica in row[2].split():
+            is_down = int(replica[0]) not in running
+            yield from _expect(f"replica {replica} of {name} is down", replica[-1] in "✕?", is_down)
+
+
+def problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    yield from _blame(truth, screen)
+    if not truth.running(truth.brokers):
+        yield from _expect("all brokers are down", "no broker is responding" in screen, True)
+        return
+    for node in (truth.nodes[name] for name in truth.faults):
+        is_listed = re.search(rf"(?i)({node.role} {node.id}|{node.role}) is (missing|not responding)", screen)
+        if not is_listed and (node in truth.brokers or truth.has_majority()):
+            yield f"{node.name} is not listed"
+    is_lost = "no active controller" in screen or "ZooKeeper is not responding" in screen
+    yield from _expect("a lost quorum is listed", is_lost, not truth.has_majority())
+
+
+def quorum(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    shown = _quorum_states(screen)
+    observers = [node for node in truth.brokers if node.id in shown]
+    yield from _nodes(truth, {*truth.voters, *observers}, shown)
+    yield from _controller(truth, r"◆ +(\d+) ", screen)
+    yield from _working_count(truth, screen)
+    yield from _blame(truth, screen)
+
+
+def events(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    losses = screen.count("quorum lost")
+    if losses > truth.majority_losses:
+        yield f"{losses} quorum losses are listed, really {truth.majority_losses}"
+    if not losses and truth.voters and not truth.has_majority():
+        yield "the quorum loss is not listed"
+
+
+def status(truth: ClusterTruth, output: str) -> Iterator[str]:
+    yield from _expect("no problems", "No problems found" in output, not truth.faults)
+    if not truth.running(truth.brokers):
+        return
+    yield from _nodes(truth, truth.brokers, _broker_states("status", output))
+    yield from _controller(truth, r"(?m)^Controller +(\d+)", output)
+    yield from problems(truth, output)
+    if truth.has_majority():
+        blocked = set(re.findall(r"(?m)^  (?:offline|under-min-isr) +(\w+-\d+)", output))
+        real = {name for name, is_writable in truth.writable().items() if not is_writable}
+        yield from _expect("blocked partitions", blocked, real)
+    elif truth.voters:  # without ZooKeeper, a new client cannot read min.insync.replicas
+        counts = re.findall(r"(?:  offline|  under min ISR|writes stalled on) (\d+)", output)
+        yield from _expect(
+            "blocked partitions", sum(map(int, counts)), [*truth.writable().values()].count(False)
+        )
+
+
+def first_step(screen: str) -> str:
+    """Return the first step of the Next line, or an empty string if there is none."""
+    found = re.search(r"Next:? +(.*?)(, then|, or|\.| \(| first|  |$)", screen, re.MULTILINE)
+    return found[1] if found else ""
+
+
+def agreement(truth: ClusterTruth, screens: Mapping[str, str]) -> Iterator[str]:
+    """Check that the screens use the same word for each node, and name the same first step."""
+    names = ["Overview", "Brokers", *(["status"] if truth.running(truth.brokers) else [])]
+    states = {name: _broker_states(name, screens[name]) for name in names}
+    if any(shown != states["Brokers"] for shown in states.values()):
+        yield f"the brokers' states differ: {states}"
+    if not _voter_states(screens["Brokers"]).items() <= _quorum_states(screens["Quorum"]).items():
+        yield "the voters' states differ between Brokers and Quorum"
+    if not truth.has_majority():
+        steps = {name: first_step(screens[name]) for name in ("Overview", "Quorum")}
+        if len(set(steps.values())) > 1:
+            yield f"the next steps differ: {steps}"

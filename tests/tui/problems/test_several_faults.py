@@ -1,0 +1,205 @@
+"""What the screens say when several nodes are down at once. Each case runs through the real reducer."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.events import (
+    ControllerChanged,
+    ControllersAsked,
+    SettingsChanged,
+    SourceName,
+    SourceState,
+)
+from ktui.adapters.cluster.model import (
+    NO_ZOOKEEPER,
+    Broker,
+    BrokerState,
+    ClusterSnapshot,
+    Controller,
+    ControllerProbe,
+    Mode,
+)
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
+from ktui.tui.cli.cluster.status_check import health_exit_code
+from ktui.tui.cli.cluster.status_text import status_lines
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.problems.lines import next_step_line
+from ktui.tui.problems.outage import summarize_outage
+from ktui.tui.text.header import HeaderContext, header_segments
+from ktui.tui.text.times import TimeFormatter
+from ktui.tui.views.brokers import rows as broker_rows
+from ktui.tui.views.partitions.rows import PartitionRowContext, partition_row
+from ktui.tui.views.problems.details import offers_unclean_election
+from ktui.tui.views.quorum import rows as quorum_rows
+from ktui.tui.views.topics.rows import TopicRowContext, topic_row
+from ktui.widgets.text.cells import Cell, as_line
+from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, up
+from tests.tui import builders
+from tests.tui.builders import partition
+
+TIMES = TimeFormatter()
+TOPICS = (
+    topic("led-by-3", partition(0, (3, 1))),
+    topic("follows-3", partition(0, (1, 3))),
+    topic("only-3", partition(0, (3,))),
+    topic("stale-2", partition(0, (2, 3), (3,))),
+    topic("unaffected", partition(0, (1,))),
+)
+
+
+def text(*cells: Cell) -> str:
+    return " ".join("".join(run.text for run in as_line(cell)) for cell in cells)
+
+
+def cluster(*brokers: int | Broker, mode: Mode = Mode.KRAFT) -> ScriptedCluster:
+    scripted = ScriptedCluster(mode=mode)
+    scripted.load(*TOPICS)
+    controller = Controller(101, 7, "quorum") if mode is Mode.KRAFT else Controller(3, None, "metadata")
+    settings = SettingsChanged(scripted.stamp(), {each.name: TopicSettings(min_isr=1) for each in TOPICS})
+    scripted.tell(settings, ControllerChanged(scripted.stamp(), controller), scripted.brokers(*brokers))
+    return scripted
+
+
+def without_quorum(*brokers: int | Broker, voters: tuple[int, ...] = (101, 102, 103)) -> ClusterSnapshot:
+    scripted = cluster(*brokers)
+    probes = tuple(ControllerProbe(voter, "host:9093", voter == voters[0], START) for voter in voters)
+    lost = ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True)
+    scripted.tell(lost, ControllersAsked(scripted.stamp(), probes))
+    return scripted.reducer.snapshot
+
+
+def without_zookeeper(*brokers: int | Broker) -> ClusterSnapshot:
+    scripted = cluster(*brokers, mode=Mode.ZOOKEEPER)
+    scripted.tell(SourceState(scripted.stamp(SourceName.ZOOKEEPER), *NO_ZOOKEEPER, "refused", blocks=True))
+    return scripted.reducer.snapshot
+
+
+def problems(snapshot: ClusterSnapshot) -> ProblemsSnapshot:
+    return ProblemDetector().check(snapshot, now=START)
+
+
+def health(snapshot: ClusterSnapshot, name: str) -> str:
+    found, context = snapshot.topics.get(name), PartitionRowContext(BrokerStates.from_snapshot(snapshot))
+    return text(partition_row(found, partition_at(found.table, 0), context).cells[-1])
+
+
+@pytest.mark.parametrize(
+    ("lose", "needed"), [(without_quorum, "a controller"), (without_zookeeper, "ZooKeeper")]
+)
+def test_an_offline_partition_never_needs_a_running_broker(lose, needed: str) -> None:
+    snapshot = lose(1, 2)
+    found = snapshot.topics.get("led-by-3")
+    row = partition_at(found.table, 0)
+    assert describe_cause(row, found.class_of(row), BrokerStates.from_snapshot(snapshot)) == f"needs {needed}"
+    assert not offers_unclean_election(problems(snapshot).by_key["broker-missing:3"], snapshot)
+
+
+@pytest.mark.parametrize("lose", [without_quorum, without_zookeeper])
+def test_a_dead_follower_stalls_writes_while_no_isr_can_shrink(lose) -> None:
+    snapshot = lose(1, 2)
+    assert [health(snapshot, each.name) for each in TOPICS] == [
+        "offline",
+        "writes stalled",
+        "offline",
+        "offline",
+        "ok",
+    ]
+    row = topic_row(
+        snapshot.topics.get("follows-3"), TopicRowContext.from_snapshot(snapshot, problems(snapshot))
+    )
+    assert "1 stalled" in text(*row.cells)
+    summary = summarize_outage(snapshot, TIMES)
+    assert summary.goes_on[-1] == "1 of 5 partitions"
+    assert summary.stands[-1].startswith("3 offline, 1 stalled")
+
+
+def test_an_outage_supersedes_the_single_replica_note() -> None:
+    keys = problems(cluster(1, 2).reducer.snapshot).by_key
+    assert [key for key in keys if key.startswith("one-copy")] == ["one-copy:unaffected"]
+
+
+def test_the_last_isr_member_is_marked_when_it_is_dead() -> None:
+    assert (
+        text(replicas_cell(partition(0, (2, 3), (3,), leader=-1), BrokerStates(frozenset({1, 2})))) == "2! 3✕"
+    )
+
+
+@pytest.mark.parametrize(
+    ("lose", "worst", "steps", "own_step"),
+    [
+        (
+            without_zookeeper,
+            "zookeeper-unreachable",
+            "start ZooKeeper, then broker 3, then broker 2",
+            "start ZooKeeper first",
+        ),
+        (
+            without_quorum,
+            "no-controller",
+            "start controller 102 or 103, then broker 3, then broker 2",
+            "restore quorum first",
+        ),
+        (
+            lambda broker: without_quorum(broker, voters=(1, 2, 3)),
+            "no-controller",
+            "start broker 3, then broker 2",
+            "start broker 3",
+        ),
+    ],
+)
+def test_the_recovery_list_starts_with_what_the_rest_depends_on(
+    lose, worst: str, steps: str, own_step: str
+) -> None:
+    snapshot = lose(1)
+    found = problems(snapshot)
+    assert found.worst.key == worst
+    for problem in found.counted_problems:
+        assert text(next_step_line(problem, snapshot, str, 120, found.problems)).startswith(f"Next: {steps}")
+    assert summarize_outage(snapshot, TIMES, found.problems).next[0].startswith(steps)
+    assert shell_step(found.by_key["broker-missing:3"]) == own_step
+
+
+def test_a_silent_broker_is_a_warning_on_every_screen_and_changes_no_exit_code() -> None:
+    snapshot = cluster(1, 2, replace(up(3), silent_since=START)).reducer.snapshot
+    assert "not responding" in text(*broker_rows.rows(snapshot, TIMES, START)[2].cells)
+    assert "not responding" in text(*quorum_rows.rows(replace(snapshot, quorum=builders.quorum()))[-1].cells)
+    assert "2/3 brokers" in repr(header_segments(snapshot, HeaderContext("local")))
+    assert sum("not responding" in line for line in status_lines(snapshot, limit=None)) == 1
+    assert (health(snapshot, "led-by-3"), health(snapshot, "unaffected")) == ("not responding", "ok")
+    assert problems(snapshot).worst.key == "broker-not-responding:3"
+    assert not problems(snapshot).has_red
+    assert health_exit_code(snapshot) == 0
+
+
+def test_a_voter_that_is_down_is_down_on_both_screens() -> None:
+    probes = tuple(ControllerProbe(voter, "host:9093", voter != 102, START) for voter in (101, 102, 103))
+    snapshot = builders.kraft([], quorum=builders.quorum(behind_s=60), controllers=probes)
+    assert "102 down  103 lagging" in text(broker_rows.controllers_line(snapshot))
+    assert [text(row.cells[2]).split()[0] for row in quorum_rows.rows(snapshot)[:3]] == [
+        "leader",
+        "down",
+        "lagging",
+    ]
+
+
+def test_a_dead_broker_is_not_the_controller_while_zookeeper_is_down() -> None:
+    assert without_zookeeper(1, 3).controller.id == 3
+    assert without_zookeeper(1, 2).controller is None
+
+
+def test_a_dead_broker_does_not_return_when_zookeeper_renews_its_session() -> None:
+    scripted = cluster(
+        1, 2, replace(up(3), state=BrokerState.MISSING, silent_since=START), mode=Mode.ZOOKEEPER
+    )
+    for registered in ((1, 2, 3), (1, 2)):
+        scripted.wait(10)
+        scripted.tell(scripted.brokers(*registered, source=SourceName.ZOOKEEPER))
+    assert scripted.reducer.snapshot.broker(3).since == START
+    assert [line for line in scripted.lines() if line.startswith("broker")] == ["broker-left 3"]

@@ -1,0 +1,40 @@
+"""The text of the recovery list, such as `start ZooKeeper, then brokers 2 and 3`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from ktui.adapters.problems.model import ProblemKind, SuggestedAction
+from ktui.adapters.problems.recovery import RecoveryStep
+from ktui.tui.problems.descriptions import join_with_conjunction, next_step
+from ktui.tui.text.formats import counted
+
+_MAX_NAMED_BROKERS: Final = 6
+
+
+def describe_step(step: RecoveryStep) -> str:
+    """Describe one step of the recovery list."""
+    first = step[0]
+    if first.kind is ProblemKind.NO_CONTROLLER and first.next is not SuggestedAction.START:
+        return "wait for the election" if first.next is SuggestedAction.WAIT else "check the controller logs"
+    if first.about.broker is None:
+        return next_step(first).words
+    names = [str(problem.about.broker) for problem in step[:_MAX_NAMED_BROKERS]]
+    names += [f"{len(step) - len(names):,} more"] if len(step) > len(names) else []
+    verb = "start" if first.next is SuggestedAction.START else "check"
+    return f"{verb} broker{'s' if len(step) > 1 else ''} {join_with_conjunction(names, 'and')}"
+
+
+def describe_recovery(steps: Sequence[RecoveryStep], width: int | None = None) -> str:
+    """Describe the steps in order, and only count the last ones if they do not fit in `width`."""
+    phrases = list(map(describe_step, steps))
+    phrases = [
+        phrase.removeprefix("start ") if previous.startswith("start ") else phrase
+        for previous, phrase in zip(("", *phrases), phrases, strict=False)
+    ]
+    text = ", then ".join(phrases)
+    while width is not None and len(text) > width and len(phrases) > 1:
+        phrases.pop()
+        text = ", then ".join([*phrases, counted(len(steps) - len(phrases), "more step")])
+    return text

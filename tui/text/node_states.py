@@ -1,0 +1,60 @@
+"""The word, symbol and tone for each state of a node, and for partitions that wait for a silent node."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.cluster.node_states import NodeCondition, NodeHealth
+from ktui.adapters.cluster.stalls import Stalls
+from ktui.adapters.cluster.topics import Topic
+from ktui.tui.text.formats import UNKNOWN, age
+from ktui.tui.text.labels import CONTROLLER_SYMBOL
+from ktui.widgets.text.cells import TextRun, Tone
+
+_SYMBOLS: Final = {
+    NodeCondition.UP: TextRun("●", Tone.GOOD),
+    NodeCondition.NOT_RESPONDING: TextRun("▲", Tone.WARN),
+    NodeCondition.FENCED: TextRun("▲", Tone.WARN),
+    NodeCondition.SHUTTING_DOWN: TextRun("▼", Tone.WARN),
+    NodeCondition.MISSING: TextRun("✕", Tone.BAD),
+    NodeCondition.LEADER: TextRun(CONTROLLER_SYMBOL, Tone.ACCENT),
+    NodeCondition.CAUGHT_UP: TextRun("●", Tone.GOOD),
+    NodeCondition.LAGGING: TextRun("▲", Tone.BAD),
+    NodeCondition.RESPONDING: TextRun("●", Tone.GOOD),
+    NodeCondition.DOWN: TextRun("✕", Tone.BAD),
+    NodeCondition.UNREACHABLE: TextRun("▲", Tone.WARN),
+    NodeCondition.UNKNOWN: TextRun(UNKNOWN, Tone.MUTED),
+}
+_TIMED: Final = (
+    NodeCondition.NOT_RESPONDING,
+    NodeCondition.FENCED,
+    NodeCondition.MISSING,
+    NodeCondition.DOWN,
+)
+
+
+def node_symbol(health: NodeHealth) -> TextRun:
+    """Return the styled one-cell symbol of a node's state."""
+    return _SYMBOLS[health.condition]
+
+
+def node_label(health: NodeHealth, now: float | None = None) -> TextRun:
+    """Return the styled name of a node's state. With `now`, an outage also has its duration."""
+    label, tone = health.condition.replace("-", " "), node_symbol(health).tone
+    if now is None or health.since is None or health.condition not in _TIMED:
+        return TextRun(label, Tone.MUTED if tone is Tone.GOOD else tone)
+    joiner = " for " if health.condition is NodeCondition.DOWN else " "
+    return TextRun(f"{label}{joiner}{age(now - health.since)}", tone, value=label)
+
+
+def stall_label(stalls: Stalls) -> TextRun:
+    """Return the health of a stalled partition. With a controller, only the broker's silence is certain."""
+    return TextRun("writes stalled", Tone.BAD) if stalls.is_lasting else TextRun("not responding", Tone.WARN)
+
+
+def topic_stall_label(stalls: Stalls | None, topic: Topic) -> TextRun | None:
+    """Return a topic's health if stalled partitions are its worst, and otherwise None."""
+    if stalls is None or topic.is_deleting or topic.health.offline or topic.health.under_min_isr:
+        return None
+    count, label = stalls.count_in(topic.name), stall_label(stalls)
+    return TextRun(f"{count:,} {label.text.removeprefix('writes ')}", label.tone) if count else None
