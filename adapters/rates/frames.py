@@ -1,7 +1,8 @@
 """Store rates over time as frames: one array per timestamp, with one slot per series.
 
 Writing a frame is one copy, reading a series is one lookup per frame, and a snapshot for another thread is a
-tuple of references. A missing value is NaN. It may be backfilled when a later sample covers its time.
+tuple of references. A missing value is NaN. It may be backfilled when a later sample covers its time. A lower
+bound is stored as a negative number, so that an outage costs no memory.
 """
 
 from __future__ import annotations
@@ -14,12 +15,43 @@ from typing import Final, NamedTuple
 
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound
 
 SLOTS_PER_STEP: Final = 2_000
 """The number of slots processed before yielding to the event loop."""
 VALUE_BYTES: Final = 4
+_TOLERATED_BOUNDS: Final = 0.125
 
 Steps = Generator[None, None, None]
+
+
+def pack_lower_bound(rate: float) -> float:
+    """Return the number that a frame stores for a lower bound. NaN stays NaN."""
+    return -1.0 - rate
+
+
+def unpack_rate(stored: float, *, partial: bool) -> float | None:
+    """Return the rate that a stored number stands for, or None if it is unknown or an unwanted lower bound."""
+    if stored >= 0:
+        return stored
+    return LowerBound(-1.0 - stored) if partial and stored < 0 else None
+
+
+def packed_mean(stored: Sequence[float], min_known: float = 1) -> float:
+    """Return the mean of stored rates in the same form, or NaN if fewer than `min_known` of them are known."""
+    total = sum(stored)
+    if total == total and stored and min(stored) >= 0:
+        return total / len(stored)
+    complete = [value for value in stored if value >= 0]
+    bounds = [-1.0 - value for value in stored if value < 0]
+    # A response that is late now and then says nothing about the mean, so it is left out like a gap.
+    if len(bounds) <= _TOLERATED_BOUNDS * len(complete):
+        bounds = []
+    count = len(complete) + len(bounds)
+    if count < min_known:
+        return nan
+    mean = (sum(complete) + sum(bounds)) / count
+    return pack_lower_bound(mean) if bounds else mean
 
 
 class RateFrame(NamedTuple):
@@ -32,12 +64,12 @@ class RateFrame(NamedTuple):
     values: array[float]
     """The rates, indexed by slot. The array does not include slots that were allocated later."""
 
-    def value(self, slot: int) -> float | None:
-        """Return the rate in a slot, or None if it was unknown at that time."""
+    def value(self, slot: int, *, partial: bool = False) -> float | None:
+        """Return the rate in a slot, or None if it was unknown at that time. `partial` accepts a lower bound."""
         if slot >= len(self.values):
             return None
         value = self.values[slot]
-        return value if value == value else None
+        return value if value >= 0 else unpack_rate(value, partial=partial)
 
 
 @frozen
@@ -123,7 +155,7 @@ class FrameHistory:
         for start in range(0, size, SLOTS_PER_STEP):
             end = min(start + SLOTS_PER_STEP, size)
             columns = [_pad_with_nan(frame.values[start:end], end - start) for frame in finer]
-            mean.extend(map(_bucket_mean, zip(*columns, strict=True)))
+            mean.extend(packed_mean(values, len(finer) / 2) for values in zip(*columns, strict=True))
             yield
         self._frames[tier_index].append(RateFrame(newest.at, newest.clock, mean))
 
@@ -161,15 +193,6 @@ class FrameHistory:
 
 def _pad_with_nan(values: array[float], size: int) -> array[float]:
     return values if len(values) == size else values + array("f", [nan]) * (size - len(values))
-
-
-def _bucket_mean(values: tuple[float, ...]) -> float:
-    """Return the mean of the values that are not NaN, or NaN if fewer than half are known."""
-    total = sum(values)
-    if total == total:
-        return total / len(values)
-    known = [value for value in values if value == value]
-    return sum(known) / len(known) if 2 * len(known) >= len(values) else nan
 
 
 def tier_limits(tiers: Sequence[HistoryTier], slots: int, room_bytes: int) -> tuple[int, ...]:

@@ -31,6 +31,14 @@ class RateMethod(StrEnum):
     """The brokers' own counters."""
 
 
+class UnmeasuredPartitions(NamedTuple):
+    """The sampled partitions that are missing from the cluster's rate."""
+
+    example: str
+    """One of them, such as `payments-0`."""
+    total: int
+
+
 class BytesRate(NamedTuple):
     """A rate in bytes per second, with the method that measured it."""
 

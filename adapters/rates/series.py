@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from math import nan
 from typing import Final, Generic, NamedTuple, TypeVar
 
-from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, Steps
+from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, Steps, unpack_rate
 from ktui.aliases import method_aliases
 
 K = TypeVar("K")
@@ -25,11 +25,11 @@ class SeriesSnapshot(NamedTuple, Generic[K]):
     tiers: tuple[tuple[RateFrame, ...], ...]
     shown: array[float]
 
-    def current_rate(self, key: K) -> float | None:
+    def current_rate(self, key: K, *, partial: bool = False) -> float | None:
         """Return the smoothed rate that is displayed for a key, or None if it is unknown."""
         slot = self.slots.get(key)
         value = self.shown[slot] if slot is not None and slot < len(self.shown) else NO_VALUE
-        return value if value == value else None
+        return unpack_rate(value, partial=partial)
 
 
 @method_aliases(picture="snapshot", rest="set_default")

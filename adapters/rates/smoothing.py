@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.rates.frames import pack_lower_bound
 from ktui.aliases import method_aliases
 
 WINDOW_S: Final = 5.0
@@ -18,15 +19,27 @@ _SLACK_S: Final = 0.5
 class SmoothedRate:
     """A five-second moving average of a rate that restarts when a sample differs from it by more than half."""
 
-    __slots__ = ("_samples", "_seconds", "value")
+    __slots__ = ("_is_partial", "_samples", "_seconds", "value")
 
     def __init__(self) -> None:
         self._samples: list[tuple[float, float]] = []
         self._seconds = 0.0
+        self._is_partial = False
         self.value: float | None = None
 
-    def add(self, rate: float, seconds: float) -> float:
-        """Add the mean rate over the last `seconds`, and return the updated average."""
+    @property
+    def packed(self) -> float | None:
+        """Return the average as a frame stores it, or None if it is unknown."""
+        return pack_lower_bound(self.value) if self._is_partial and self.value is not None else self.value
+
+    def add(self, rate: float, seconds: float, *, is_partial: bool = False) -> float:
+        """Add the mean rate over the last `seconds`, and return the updated average.
+
+        Complete rates and lower bounds are never averaged together.
+        """
+        if is_partial != self._is_partial:
+            self.reset()
+            self._is_partial = is_partial
         mean = self.value
         if mean is not None:
             difference = abs(rate - mean)
@@ -43,6 +56,13 @@ class SmoothedRate:
             total += sample * duration
         self.value = total / self._seconds
         return self.value
+
+    def add_lower_bound(self, rate: float, seconds: float) -> None:
+        """Add the rate of the measured part, or become unknown if that is NaN."""
+        if rate == rate:
+            self.add(rate, seconds, is_partial=True)
+        else:
+            self.reset()
 
     def reset(self) -> None:
         """Discard all samples, so that the value is unknown."""

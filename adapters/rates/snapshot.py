@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from copy import copy
 from dataclasses import dataclass, field
 from functools import cached_property
 from heapq import nlargest
@@ -12,11 +13,12 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
-from ktui.adapters.rates.frames import TIERS, RateFrame
-from ktui.adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, RateMethod
+from ktui.adapters.rates.frames import TIERS, RateFrame, unpack_rate
+from ktui.adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, RateMethod, UnmeasuredPartitions
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.series import SeriesSnapshot
 from ktui.adapters.rates.smoothing import SmoothedRate
+from ktui.lower_bound import derived_from
 
 SMOOTHING_FRAMES: Final = 10
 """The frames read to smooth a partition's rate. The oldest lie outside the window and only reveal a sudden change."""
@@ -46,6 +48,8 @@ class RatesSnapshot:
 
     A rate of 0.0 means known to be idle, and None means unknown. A value that is missing from a history may
     appear in the next snapshot, once a later sample has covered its time.
+
+    A rate is also unknown if some of its partitions could not be measured. See `with_lower_bounds`.
     """
 
     revision: int = 0
@@ -73,6 +77,18 @@ class RatesSnapshot:
     exact: Mapping[int, BrokerRates] = field(default_factory=dict)
     pins_left_out: int = 0
     """The number of pinned partitions that have no history because of the partition limit."""
+    unmeasured: UnmeasuredPartitions | None = None
+    _has_lower_bounds: bool = field(default=False, init=False, repr=False)
+
+    @cached_property
+    def with_lower_bounds(self) -> RatesSnapshot:
+        """Return a view in which a partly measured rate is a `LowerBound` instead of None.
+
+        Use it to display rates, but not to decide that a topic is idle.
+        """
+        view = copy(self)
+        object.__setattr__(view, "_has_lower_bounds", True)
+        return view
 
     def messages_per_s(self, topic: str) -> float | None:
         """Return a topic's smoothed message rate, as shown beside its sparkline."""
@@ -86,9 +102,9 @@ class RatesSnapshot:
         if isinstance(key, tuple):
             return self._partition_rate(*key)
         if isinstance(key, str):
-            rate = self.topics.current_rate(key)
+            rate = self.topics.current_rate(key, partial=self._has_lower_bounds)
             return 0.0 if rate is None and key in self.quiet else rate
-        return self.totals.current_rate(key)
+        return self.totals.current_rate(key, partial=self._has_lower_bounds)
 
     def spark(self, key: RateKey, width: int) -> tuple[float | None, ...]:
         """Return the latest `width` rates for a sparkline, oldest first, padded with None on the left."""
@@ -117,9 +133,13 @@ class RatesSnapshot:
             return BytesRate(exact, RateMethod.METRICS)
         messages = self.per_s(key)
         if not messages:
-            return None if messages is None else BytesRate(0.0, RateMethod.LOG_GROWTH)
+            return BytesRate(0.0, RateMethod.LOG_GROWTH) if messages == 0.0 else None
         size = self.record_sizes.get(key) if isinstance(key, str) else self.total_record_sizes.get(key)
-        return None if size is None else BytesRate(messages * size, RateMethod.LOG_GROWTH)
+        return (
+            None
+            if size is None
+            else BytesRate(derived_from([messages], messages * size), RateMethod.LOG_GROWTH)
+        )
 
     def bytes_out_per_s(self, key: str | int | ClusterKey) -> float | None:
         """Return the byte rate sent to consumers, or None if broker metrics are unavailable."""
@@ -142,7 +162,7 @@ class RatesSnapshot:
         return self.record_sizes.get(topic)
 
     def is_like(self, other: RatesSnapshot) -> bool:
-        """Return whether this snapshot differs from `other` only in time, with no traffic in any sparkline."""
+        """Return whether this snapshot differs from `other` only in time, with no traffic in any sparkline or chart."""
         return (
             self.quiet is other.quiet
             and self.topics.slots is other.topics.slots
@@ -150,7 +170,14 @@ class RatesSnapshot:
             and not (self.exact or other.exact)
             and self.partitions.keys() == other.partitions.keys()
             and not any(any(frame.values) for frame in self.topics.tiers[0][-COMPARED_FRAMES:])
+            and self.totals.shown.tobytes() == other.totals.shown.tobytes()
+            and self.unmeasured == other.unmeasured
+            and not (self._has_recent_traffic or other._has_recent_traffic)
         )
+
+    @cached_property
+    def _has_recent_traffic(self) -> bool:
+        return any(self.with_lower_bounds.spark(CLUSTER, TIERS[0].count))
 
     def busiest(self, count: int) -> tuple[str, ...]:
         """Return the names of up to `count` topics with the highest rates, highest first. Idle topics are omitted."""
@@ -167,8 +194,8 @@ class RatesSnapshot:
         """Yield (rate, name) for each topic whose rate is above zero."""
         shown = self.topics.shown
         for name, slot in self.topics.slots.items():
-            if slot < len(shown) and shown[slot] > 0:
-                yield shown[slot], name
+            if slot < len(shown) and shown[slot] and (rate := unpack_rate(shown[slot], partial=True)):
+                yield float(rate), name
 
     def _points(self, key: RateKey, tier: int, count: int) -> list[RatePoint]:
         """Return the latest `count` points of a series in one tier."""
@@ -192,7 +219,7 @@ class RatesSnapshot:
         else:
             slot = self.totals.slots.get(key)
         if slot is not None:
-            return [frame.value(slot) for frame in frames]
+            return [frame.value(slot, partial=self._has_lower_bounds) for frame in frames]
         since = self.quiet.get(key, inf) if isinstance(key, str) else inf
         if frames and since < frames[0].clock:
             return (0.0,) * len(frames)

@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.rates.activity import ActivityTracker
 from ktui.adapters.rates.exact import ExactRates
-from ktui.adapters.rates.frames import TIERS, HistoryTier, Steps, tier_limits
+from ktui.adapters.rates.frames import TIERS, HistoryTier, Steps, pack_lower_bound, tier_limits
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.partition_history import PartitionHistory
 from ktui.adapters.rates.record_sizes import RecordSizes
@@ -119,12 +119,12 @@ class RateStore:
             if sampled_at > since:
                 self._write_rate(track, NO_VALUE)
             else:
-                self._record_miss(track)
+                self._record_miss(track, tick, since)
             return
         rate = track.rate()
         if rate != rate:
             track.covers_from = tick.clock
-            self._record_miss(track)
+            self._record_miss(track, tick, since)
         else:
             self._record_rate(track, rate, tick)
 
@@ -151,19 +151,25 @@ class RateStore:
         if quiet_since is not None:
             self.topics.fill(name, quiet_since, until, 0.0)
 
-    def _record_miss(self, track: TopicRateTracker) -> None:
-        """Record a missed sample, and clear the topic's displayed rate after repeated misses."""
+    def _record_miss(self, track: TopicRateTracker, tick: Tick, since: float) -> None:
+        """Record an incomplete sample. After repeated misses, the displayed rate is a lower bound or unknown."""
+        measured = track.measured_rate(since)
         track.missed += 1
         track.activity.idle_since = None
+        if measured > 0 or not track.activity.still:
+            # The traffic may last until the end of the gap, so a stop must not be dated earlier.
+            track.activity.moved_at = tick.at
+        if measured > 0 and track.name not in self.topics:
+            self._start_series(track.name, tick.began)
         if track.missed >= MAX_MISSED_SAMPLES or not track.has_value:
-            track.shown.reset()
+            track.shown.add_lower_bound(measured, tick.seconds)
             self._quiet.drop(track.name)
-        self._write_rate(track, NO_VALUE)
+        self._write_rate(track, pack_lower_bound(measured))
 
     def _write_rate(self, track: TopicRateTracker, rate: float) -> None:
         """Write a topic's rate to the current frame if the topic has a slot."""
         if track.name in self.topics:
-            self.topics.put(track.name, rate, track.shown.value)
+            self.topics.put(track.name, rate, track.shown.packed)
 
     def backfill(self, track: TopicRateTracker, after: float, at: float, clock: float) -> None:
         """Backfill the mean rate of a rarely sampled topic over the whole time since its previous sample, `after`."""
@@ -250,4 +256,5 @@ class RateStore:
             total_record_sizes=self.totals.record_bytes,
             exact=self.exact.snapshot(clock),
             pins_left_out=self.partitions.left_out,
+            unmeasured=self.totals.unmeasured,
         )

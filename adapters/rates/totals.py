@@ -1,12 +1,13 @@
-"""Sum partition rates per broker and for the cluster. A total is unknown if part of it is missing."""
+"""Sum partition rates per broker and for the cluster. A total is a lower bound if part of it is missing."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from math import nan
 from typing import Final
 
-from ktui.adapters.rates.keys import CLUSTER, ClusterKey
+from ktui.adapters.rates.frames import pack_lower_bound
+from ktui.adapters.rates.keys import CLUSTER, ClusterKey, UnmeasuredPartitions
 from ktui.adapters.rates.record_sizes import RecordSizes
 from ktui.adapters.rates.series import KeyedSeries
 from ktui.adapters.rates.smoothing import SmoothedRate
@@ -14,7 +15,7 @@ from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.aliases import method_aliases
 
 MAX_MISSED_SAMPLES: Final = 2
-"""The number of consecutive missed samples after which a rate is no longer displayed."""
+"""The number of consecutive missed samples after which a displayed rate becomes a lower bound or unknown."""
 
 
 class _LeaderSums:
@@ -38,10 +39,9 @@ class TickSums:
         """The sums by leader."""
         self._pending: set[int] = set()
         """Leaders with a partition whose rate is not known yet."""
-        self._stale: set[int] = set()
-        """Leaders with a partition that has no recent sample."""
-        self._has_lost_rate = False
-        """Whether a topic's rate was known earlier but is unknown now."""
+        self._incomplete: set[int] = set()
+        """Leaders with a partition that has no recent sample, or whose rate was known earlier."""
+        self.unmeasured: UnmeasuredPartitions | None = None
 
     def add(self, track: TopicRateTracker, since: float, *, is_fresh: bool) -> None:
         """Add a topic's partition rates to the sums of their leaders.
@@ -55,25 +55,43 @@ class TickSums:
         )
         for leader, indexes in track.groups:
             leader_rate = sum(map(rate_at, indexes))
-            if not is_fresh and min(map(stamp_at, indexes)) <= since:
-                self._stale.add(leader)
-            elif leader_rate == leader_rate:
-                sums = self._sums.get(leader)
-                if sums is None:
-                    sums = self._sums[leader] = _LeaderSums()
-                if leader_rate:
-                    sums.messages += leader_rate
-                    if mean is not None:
-                        sums.sized_messages += leader_rate
-                        sums.bytes += leader_rate * mean
-            else:
-                self._pending.add(leader)
-                self._has_lost_rate = self._has_lost_rate or track.has_value
+            is_stale = not is_fresh and min(map(stamp_at, indexes)) <= since
+            if is_stale or leader_rate != leader_rate:
+                (self._incomplete if is_stale or track.has_value else self._pending).add(leader)
+                leader_rate = self._sum_measured(track, indexes, since)
+                if leader_rate != leader_rate:
+                    continue
+            sums = self._sums.get(leader)
+            if sums is None:
+                sums = self._sums[leader] = _LeaderSums()
+            if leader_rate:
+                sums.messages += leader_rate
+                if mean is not None:
+                    sums.sized_messages += leader_rate
+                    sums.bytes += leader_rate * mean
+
+    def _sum_measured(self, track: TopicRateTracker, indexes: Sequence[int], since: float) -> float:
+        """Return the rate of those partitions that were measured, or NaN if none was, and count the others."""
+        rates, stamps = track.rates, track.stamps
+        missing = {index for index in indexes if stamps[index] <= since or rates[index] != rates[index]}
+        example, total = self.unmeasured or ("", 0)
+        if not example or example.startswith("__"):  # An application's topic says more than an internal one.
+            example = f"{track.name}-{min(missing)}"
+        self.unmeasured = UnmeasuredPartitions(example, total + len(missing))
+        if len(missing) == len(indexes):
+            return nan
+        return sum(rates[index] for index in indexes if index not in missing)
+
+    def measured_rate(self, key: int | ClusterKey) -> float:
+        """Return the rate of the measured partitions of a broker or the cluster, or NaN if there are none."""
+        if key is CLUSTER:
+            return self.total() if self._sums else nan
+        return self._sums[key].messages if key in self._sums else nan
 
     @property
     def has_gaps(self) -> bool:
         """Return whether any part of the cluster's total rate is unknown."""
-        return self._has_lost_rate or bool(self._stale) or not self._pending <= self._sums.keys()
+        return bool(self._incomplete) or not self._pending <= self._sums.keys()
 
     def total(self) -> float:
         """Return the sum of the known message rates of all brokers."""
@@ -81,7 +99,7 @@ class TickSums:
 
     def broker(self, broker: int) -> float:
         """Return a broker's message rate, or NaN if it is unknown."""
-        if broker in self._stale:
+        if broker in self._incomplete:
             return nan
         sums = self._sums.get(broker)
         if sums is None:
@@ -105,6 +123,7 @@ class RateTotals:
     def __init__(self) -> None:
         self.slots: KeyedSeries[int | ClusterKey] = KeyedSeries()
         self.record_bytes: Mapping[int | ClusterKey, float] = {}
+        self.unmeasured: UnmeasuredPartitions | None = None
         self._shown: dict[int | ClusterKey, SmoothedRate] = {}
         self._missed: dict[int | ClusterKey, int] = {}
 
@@ -115,9 +134,10 @@ class RateTotals:
             self._shown.pop(removed, None)
         self.slots.begin()
         for broker, is_available in brokers.items():
-            self._record_rate(broker, sums.broker(broker) if is_available else nan, seconds)
+            self._record_rate(broker, sums.broker(broker) if is_available else nan, sums, seconds)
         is_complete = bool(brokers) and not sums.has_gaps and False not in brokers.values()
-        self._record_rate(CLUSTER, sums.total() if is_complete else nan, seconds)
+        self._record_rate(CLUSTER, sums.total() if is_complete else nan, sums, seconds)
+        self.unmeasured = None if is_complete else sums.unmeasured
         self._update_record_sizes(sums, brokers)
 
     def _update_record_sizes(self, sums: TickSums, brokers: Iterable[int]) -> None:
@@ -129,14 +149,16 @@ class RateTotals:
         now = {key: size or self.record_bytes.get(key) for key, size in sizes.items()}
         self.record_bytes = {key: size for key, size in now.items() if size is not None}
 
-    def _record_rate(self, key: int | ClusterKey, rate: float, seconds: float) -> None:
-        """Write a total to the current frame and update its smoothed value, which repeated misses clear."""
+    def _record_rate(self, key: int | ClusterKey, rate: float, sums: TickSums, seconds: float) -> None:
+        """Write a total to the current frame and update its smoothed value. NaN falls back to a lower bound."""
         shown = self._shown.setdefault(key, SmoothedRate())
         if rate == rate:
             shown.add(rate, seconds)
             self._missed[key] = 0
         else:
             self._missed[key] = self._missed.get(key, 0) + 1
+            measured = sums.measured_rate(key)
             if self._missed[key] >= MAX_MISSED_SAMPLES:
-                shown.reset()
-        self.slots.put(key, rate, shown.value)
+                shown.add_lower_bound(measured, seconds)
+            rate = pack_lower_bound(measured)
+        self.slots.put(key, rate, shown.packed)

@@ -214,6 +214,12 @@ class TopicRateTracker:
         """Return the topic's total message rate, or NaN if the rate of any partition is unknown."""
         return sum(self.rates) if self.groups else nan
 
+    def measured_rate(self, since: float) -> float:
+        """Return the total rate of the partitions that were measured after `since`, or NaN if there are none."""
+        pairs = zip(self.rates, self.stamps, strict=True)
+        measured = [rate for rate, stamp in pairs if since < stamp < inf and rate == rate]
+        return sum(measured) if measured else nan
+
     def sampled_at(self) -> float:
         """Return the time of the last sample of the least recently sampled partition."""
         return min(self.stamps, default=NEVER)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from math import nan
 from typing import Any, Final
 
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.frames import TIERS, RateFrame, SlotBackfill, SlotWipe
-from ktui.adapters.rates.keys import CLUSTER, ClusterKey
+from ktui.adapters.rates.keys import CLUSTER, ClusterKey, UnmeasuredPartitions
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.series import SeriesSnapshot
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
@@ -102,6 +103,8 @@ def _encode_header(view: RatesSnapshot, before: RatesSnapshot) -> dict[str, Any]
         value = getattr(view, name)
         if value != getattr(before, name):
             encoded[name] = _HEADER_ENCODERS[name](value)
+    if view.unmeasured is not None:
+        encoded["unmeasured"] = list(view.unmeasured)
     return encoded
 
 
@@ -128,6 +131,7 @@ def _apply_header(state: RatesState, encoded: Any) -> None:
     """Update `state` with the fields that `_encode_header` encoded."""
     state.at, state.clock, state.active_period_s = encoded["at"], encoded["clock"], encoded["period"]
     state.own = None if encoded["own"] is None else OwnTraffic(*encoded["own"])
+    state.unmeasured = UnmeasuredPartitions(*encoded["unmeasured"]) if "unmeasured" in encoded else None
     if "shortened" in encoded:
         state.shortened = encoded["shortened"]
     for name in ("began", "stopped"):
@@ -185,16 +189,46 @@ def _decode_slots(pairs: Iterable[Any], *, are_totals: bool) -> dict[Any, int]:
 
 def _encode_history(history: SeriesSnapshot[Any], blobs: Blobs) -> Any:
     """Encode the slots, sample tiers and displayed values of a rate history."""
+    tiers = [_encode_samples(frames, blobs) for frames in history.tiers]
+    shown = _append_array(history.shown, blobs)
     return {
         "slots": [[_encode_key(key), slot] for key, slot in history.slots.items()],
-        "tiers": [_encode_samples(frames, blobs) for frames in history.tiers],
-        "shown": _append_array(history.shown, blobs),
+        "tiers": tiers,
+        "shown": shown,
         "totals": CLUSTER in history.slots,
+        **_split_off_lower_bounds([shown, *(values for _, _, values in tiers)], blobs),
     }
+
+
+def _split_off_lower_bounds(indexes: Iterable[int], blobs: Blobs) -> dict[str, Any]:
+    """Move the arrays that contain lower bounds to an optional field, and leave copies in which these are unknown.
+
+    Earlier releases ignore the field. They would show a stored lower bound, which is negative, as zero.
+    """
+    moved = []
+    for index in indexes:
+        if blobs[index][3::4].isascii():  # No sign bit is set.
+            continue
+        moved.append([index, blob_appender(blobs)(blobs[index])])
+        blobs[index] = little_endian(
+            array("f", [rate if rate >= 0 else nan for rate in _read_array(index, blobs)])
+        )
+    return {"lower_bounds": moved} if moved else {}
+
+
+def _with_lower_bounds(encoded: Any, blobs: Sequence[bytes]) -> Sequence[bytes]:
+    """Return the blobs as they were before `_split_off_lower_bounds`."""
+    if "lower_bounds" not in encoded:
+        return blobs
+    restored = list(blobs)
+    for index, original in encoded["lower_bounds"]:
+        restored[index] = blobs[original]
+    return restored
 
 
 def _decode_history(encoded: Any, blobs: Sequence[bytes]) -> SeriesSnapshot[Any]:
     """Decode the output of `_encode_history`. Raises ProtocolError if it has the wrong number of tiers."""
+    blobs = _with_lower_bounds(encoded, blobs)
     tiers = tuple(_decode_samples(tier, blobs) for tier in encoded["tiers"])
     if len(tiers) != len(TIERS):
         raise ProtocolError(f"rates have {len(tiers)} resolutions instead of {len(TIERS)}")
@@ -244,7 +278,7 @@ def _encode_history_delta(
     touched |= _changed_slots(values, old) | _changed_slots(current.shown, before.shown)
     slots = array("i", sorted(touched))
     has_same_slots = current.slots is before.slots
-    return {
+    encoded: dict[str, Any] = {
         "slots": None
         if has_same_slots
         else [[_encode_key(k), s] for k, s in current.slots.items() if before.slots.get(k) != s],
@@ -257,6 +291,7 @@ def _encode_history_delta(
         "values": _append_array(array("f", [values[slot] for slot in slots]), blobs),
         "shown": _append_array(array("f", [current.shown[slot] for slot in slots]), blobs),
     }
+    return encoded | _split_off_lower_bounds([encoded["values"], encoded["shown"]], blobs)
 
 
 def _changed_slots(current: array[float], before: array[float]) -> set[int]:
@@ -281,6 +316,7 @@ def _apply_history_delta(
         slots = {key: slot for key, slot in history.slots.items() if _encode_key(key) not in removed}
         history.set_slots({**slots, **_decode_slots(encoded["slots"], are_totals=are_totals)})
     history.correct(SlotWipe(*note) if len(note) == 1 else SlotBackfill(*note) for note in encoded["notes"])
+    blobs = _with_lower_bounds(encoded, blobs)
     slots_changed = from_little_endian("i", blobs[encoded["blobs"]])
     values, shown = _read_array(encoded["values"], blobs), _read_array(encoded["shown"], blobs)
     if slots_changed and not 0 <= min(slots_changed) <= max(slots_changed) < encoded["size"]:

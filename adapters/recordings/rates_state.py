@@ -11,7 +11,7 @@ from typing import Generic, TypeVar
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.frames import TIERS, FrameHistory, RateFrame, SlotBackfill, SlotWipe, tier_limits
-from ktui.adapters.rates.keys import ClusterKey
+from ktui.adapters.rates.keys import ClusterKey, UnmeasuredPartitions
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.partition_history import MAX_FRAMES
 from ktui.adapters.rates.series import SeriesSnapshot
@@ -94,6 +94,7 @@ class RatesState:
     record_sizes: Mapping[str, float] = field(default_factory=dict)
     total_record_sizes: Mapping[int | ClusterKey, float] = field(default_factory=dict)
     exact: Mapping[int, BrokerRates] = field(default_factory=dict)
+    unmeasured: UnmeasuredPartitions | None = None
 
     @property
     def history_budget_bytes(self) -> int:
@@ -118,5 +119,5 @@ class RatesState:
         return RatesSnapshot(
             self.revision, self.at, self.clock, self.own, self.active_period_s, self.shortened,
             self.began, self.stopped, self.topics.snapshot(), self.totals.snapshot(), dict(self.partitions),
-            self.quiet, self.record_sizes, self.total_record_sizes, self.exact,
+            self.quiet, self.record_sizes, self.total_record_sizes, self.exact, unmeasured=self.unmeasured,
         )  # fmt: skip

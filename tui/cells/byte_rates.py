@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.rates.keys import BytesRate, RateMethod
+from ktui.lower_bound import LowerBound
 from ktui.tui.text.formats import UNKNOWN, size
 from ktui.widgets.text.cells import Cell, TextRun, Tone
 
@@ -20,7 +21,7 @@ def bytes_cell(told: BytesRate | None) -> Cell:
         return TextRun(UNKNOWN, Tone.MUTED)
     if not told.per_s:
         return TextRun("0", Tone.MUTED)
-    number = TextRun(size(round(told.per_s)), value=told.per_s)
+    number = TextRun(_size_text(told.per_s), value=told.per_s)
     return (number, TextRun(ESTIMATED, Tone.MUTED)) if told.method is RateMethod.LOG_GROWTH else number
 
 
@@ -28,6 +29,10 @@ def format_byte_rate(told: BytesRate | None) -> str:
     """Format a byte rate as text, such as `1.9 MiB/s est.`, or return an empty string if it is unknown or zero."""
     if told is None or not told.per_s:
         return ""
-    text = size(round(told.per_s))
+    text = _size_text(told.per_s)
     unit = f"{text[:-1]} {text[-1]}iB/s" if text[-1].isalpha() else f"{text} bytes/s"
     return unit + (ESTIMATED if told.method is RateMethod.LOG_GROWTH else "")
+
+
+def _size_text(per_s: float) -> str:
+    return ("≥" if isinstance(per_s, LowerBound) else "") + size(round(per_s))

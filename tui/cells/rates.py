@@ -55,7 +55,7 @@ class RateRenderer:
 
     def cell(self, key: RateKey) -> Cell:
         """Render the rate and sparkline for a key as a cell that matches the width of the rate column."""
-        value = (self.ordered_by or self.rates).per_s(key)
+        value = (self.ordered_by or self.rates).with_lower_bounds.per_s(key)
         tone = Tone.NORMAL if value else Tone.MUTED
         if not self.spark_width:
             return TextRun(rate(value), tone, value=value)
@@ -74,7 +74,7 @@ class RateRenderer:
 
 def sparkline_samples(rates: RatesSnapshot, key: RateKey, count: int) -> Values:
     """Return up to `count` of the newest rate samples, without leading unknown values."""
-    return tuple(dropwhile(lambda value: value is None, rates.spark(key, count)))
+    return tuple(dropwhile(lambda value: value is None, rates.with_lower_bounds.spark(key, count)))
 
 
 def shared_scale_max(rates: RatesSnapshot, keys: Iterable[RateKey], spark_width: int) -> float | None:
@@ -101,5 +101,5 @@ def bytes_column(rank: int) -> ColumnSpec:
 
 def rate_sort_key(rates: RatesSnapshot, key: str | int | ClusterKey) -> int:
     """Return a sort key that puts the busiest first and unknown rates after idle ones."""
-    value = rates.per_s(key)
+    value = rates.with_lower_bounds.per_s(key)
     return 1 if value is None else -round(1_000 * value)

@@ -28,6 +28,7 @@ from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.oneshot import TOPICS
 from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.watching.day import SAVE_INTERVAL_S, HealthHistory, read_health_history
 from ktui.aliases import method_aliases
 from ktui.tui.clusters.summary import (
@@ -268,7 +269,7 @@ class WatchedCluster:
         if wanted != self._wanted:
             self._wanted = wanted
             feed.look_at_groups(wanted)
-        if is_over or (wanted.is_nothing and split_produce_rate(state.rates).by_applications is not None):
+        if is_over or (wanted.is_nothing and state.rates.per_s(CLUSTER) is not None):
             self._is_slow = True
             _slow_down(feed.cluster, self.among)
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from time import perf_counter
 from typing import Final
 
+from ktui.lower_bound import LowerBound
 from ktui.tui.cells.values import Timestamp, cell_value
 from ktui.tui.exports.csv_table import config_csv_value, csv_lines
 from ktui.tui.exports.event_json import format_timestamp
@@ -56,6 +57,8 @@ def _records(rows: RowModel, columns: Sequence[ColumnSpec]) -> Iterator[list[obj
 
 def _exported(value: object) -> object:
     """Convert a time to ISO 8601. An infinite value, which stands for "never" or "forever", becomes None."""
+    if isinstance(value, LowerBound):  # In a file, it would pass for the whole.
+        return None
     if isinstance(value, Timestamp):
         return format_timestamp(value)
     return None if isinstance(value, float) and not isfinite(value) else value

@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
+from ktui.lower_bound import derived_from
 
 _ROUNDING_TOLERANCE: Final = 0.05
 """The rate below which the difference between two sums is treated as rounding error."""
@@ -16,14 +17,14 @@ class ProduceRates(NamedTuple):
     """The cluster's messages per second, split into application topics and internal topics."""
 
     by_applications: float | None
-    """The rate for application topics, or None if unknown."""
+    """The rate for application topics, which may be a lower bound, or None if unknown."""
     internal: float
 
 
 def split_produce_rate(rates: RatesSnapshot) -> ProduceRates:
     """Split the cluster's current message rate into application traffic and internal traffic."""
-    total = rates.per_s(CLUSTER)
-    internal = sum(rates.per_s(name) or 0.0 for name in INTERNAL_TOPICS)
+    total = rates.with_lower_bounds.per_s(CLUSTER)
+    internal = sum(rates.with_lower_bounds.per_s(name) or 0.0 for name in INTERNAL_TOPICS)
     return ProduceRates(None if total is None else _subtract_internal(total, internal), internal)
 
 
@@ -31,18 +32,18 @@ def application_history(rates: RatesSnapshot, span_s: float) -> tuple[RatePoint,
     """Return the cluster's message rate history over `span_s` seconds, excluding internal topics."""
     internal: dict[float, float] = {}
     for name in INTERNAL_TOPICS:
-        for timestamp, value in rates.history(name, span_s):
+        for timestamp, value in rates.with_lower_bounds.history(name, span_s):
             if value:
                 internal[timestamp] = internal.get(timestamp, 0.0) + value
     return tuple(
         RatePoint(
             timestamp, None if value is None else _subtract_internal(value, internal.get(timestamp, 0.0))
         )
-        for timestamp, value in rates.history(CLUSTER, span_s)
+        for timestamp, value in rates.with_lower_bounds.history(CLUSTER, span_s)
     )
 
 
 def _subtract_internal(total: float, internal: float) -> float:
     """Subtract the internal rate from the total, treating a tiny remainder as zero."""
     remainder = total - internal
-    return remainder if not internal or remainder >= _ROUNDING_TOLERANCE else 0.0
+    return derived_from([total], remainder if not internal or remainder >= _ROUNDING_TOLERANCE else 0.0)

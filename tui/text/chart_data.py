@@ -14,6 +14,7 @@ from ktui.adapters.rates.keys import CLUSTER, RateKey
 from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound, derived_from
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate
 from ktui.tui.text.rates_help import history_limit_warning
@@ -188,7 +189,11 @@ def _busiest_keys(
     """
     ranked: list[tuple[float, int, RateKey]] = []
     for index, key in enumerate(keys):
-        values = [point.value for point in rates.history(key, span.seconds) if point.value is not None]
+        values = [
+            point.value
+            for point in rates.with_lower_bounds.history(key, span.seconds)
+            if point.value is not None
+        ]
         if values:
             ranked.append((-sum(values) / len(values), index, key))
     chosen = sorted(sorted(ranked, key=lambda entry: entry[:2])[:limit], key=lambda entry: entry[1])
@@ -220,9 +225,10 @@ def _build_series(
     name: str, key: RateKey, span: ChartSpan, rates: RatesSnapshot, *, factor: float | None
 ) -> ChartSeries:
     """Build a smoothed chart series from a key's rate history, multiplied by `factor`."""
-    points = rates.history(key, span.seconds)
+    points = rates.with_lower_bounds.history(key, span.seconds)
     values = tuple(
-        None if mean is None or factor is None else mean * factor for mean in _moving_average(points)
+        None if mean is None or factor is None else derived_from([mean], mean * factor)
+        for mean in _moving_average(points)
     )
     joined_s = max(span.joined_s, 3 * rates.active_period_s) if span.seconds else inf
     return ChartSeries(name, tuple(point.at for point in points), values, joined_s=joined_s)
@@ -236,10 +242,12 @@ def _moving_average(points: Iterable[RatePoint]) -> Iterator[float | None]:
             window.clear()
             yield None
             continue
+        if window and isinstance(window[-1][1], LowerBound) != isinstance(point.value, LowerBound):
+            window.clear()
         window.append((point.at, point.value))
         while window[0][0] <= point.at - AVERAGE_WINDOW_S:
             window.popleft()
-        yield sum(value for _, value in window) / len(window)
+        yield derived_from([point.value], sum(value for _, value in window) / len(window))
 
 
 def _empty_chart_message(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSnapshot) -> str:

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from ktui.adapters.parsing.duration_text import UNITS, format_exact_duration
+from ktui.lower_bound import LowerBound
 
 UNKNOWN: Final = "?"
 DENIED: Final = "denied"
@@ -51,9 +52,14 @@ def size_with_unit(value: int | None) -> str:
 
 
 def rate(value: float | None) -> str:
-    """Format a per-second rate in at most five cells, such as `<0.1`, `3.4` or `12.4k`, or return `?` for None."""
+    """Format a per-second rate in at most five cells, such as `<0.1`, `3.4` or `12.4k`, or return `?` for None.
+
+    A lower bound takes one more cell, as in `≥104`.
+    """
     if value is None:
         return UNKNOWN
+    if isinstance(value, LowerBound):
+        return f"≥{rate(float(value))}"
     if value <= 0:
         return "0"
     if value < 0.05:
@@ -66,6 +72,11 @@ def rate(value: float | None) -> str:
             break
         scaled, unit = scaled / 1000, larger
     return f"{scaled:.1f}{unit}" if unit and scaled < 99.95 else f"{scaled:.0f}{unit}"
+
+
+def spaced_rate(value: float | None) -> str:
+    """Format a rate for running text, where a lower bound has room for a space, as in `≥ 104`."""
+    return rate(value).replace("≥", "≥ ")
 
 
 def age(seconds: float) -> str:

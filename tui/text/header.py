@@ -10,7 +10,7 @@ from ktui.adapters.cluster.node_states import count_brokers_up
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.application_rate import split_produce_rate
-from ktui.tui.text.formats import UNKNOWN, age, counted, rate
+from ktui.tui.text.formats import UNKNOWN, age, counted, spaced_rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
 from ktui.widgets.lines.segments import StatusSegment
@@ -67,7 +67,7 @@ def header_segments(
         parts.append(StatusSegment(_muted_line(counted(topics, "topic")), rank=5, grow_right=True))
         parts.append(StatusSegment(_muted_line(counted(partitions, "partition")), rank=6, grow_right=True))
     if around.rates is not EMPTY_RATES and not snapshot.sees_no_topic:
-        total = f"{rate(split_produce_rate(around.rates).by_applications)} msg/s"
+        total = f"{spaced_rate(split_produce_rate(around.rates).by_applications)} msg/s"
         parts.append(StatusSegment((TextRun(total, Tone.TITLE),), rank=4, grow_right=True))
     age_now = around.age
     if snapshot.is_unanswered or snapshot.listener_fault:  # Metadata alone is not enough for green.

@@ -17,6 +17,8 @@ THROUGHPUT_HELP: Final = (
     "in-sync replicas have. Transaction markers and aborted records are included. Compaction, retention and "
     "record deletion do not lower end offsets, so a rate is never negative.",
     "Broker rates and the cluster chart include internal topics. The header does not.",
+    "A rate marked ≥ leaves out partitions that could not be measured, and its chart is shaded. "
+    "Unknown periods are dotted.",
     "Each rate is a five-second average, which restarts when the rate changes by more than half.",
     "Byte rates marked est. are the message rate multiplied by the average record size on disk (after "
     "compression), estimated from the growth of the leaders' logs. Other byte rates come from broker metrics.",

@@ -9,6 +9,7 @@ from math import ceil
 from typing import Final
 
 from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound, derived_from
 from ktui.widgets.charts.chart_axes import time_ticks, to_datetime, value_axis_ticks
 from ktui.widgets.charts.marks import ChartEvent, markers_between, overlay_markers, place_labels
 from ktui.widgets.charts.sparklines import Glyphs
@@ -26,6 +27,12 @@ DOTS_PER_CELL: Final = 4
 _LEFT: Final = (0x00, 0x40, 0x44, 0x46, 0x47)
 _RIGHT: Final = (0x00, 0x80, 0xA0, 0xB0, 0xB8)
 BRAILLE: Final = 0x2800
+_ZERO: Final = "_"
+_UNKNOWN: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: "?"}
+_LOWER_BOUND: Final = {Glyphs.BLOCKS: "░", Glyphs.ASCII: "/"}
+_MAX_OUTLIERS: Final = 3
+_OUTLIER_FACTOR: Final = 4.0
+_MIN_ORDINARY_SAMPLES: Final = 10
 
 
 @frozen
@@ -48,10 +55,10 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     """Render an area chart as `height` lines of `width` cells, with the time axis last.
 
     The chart scrolls by whole cells, and only once a cell is full. The result is empty if there is too little
-    space.
+    space. Zero is a line, an unknown value is dotted, and a lower bound is shaded.
     """
     rows = height - 1
-    highest = max((value for _, value in data.points if value is not None), default=0.0)
+    highest, outliers = _clip_outliers(data)
     scale = value_axis_ticks(0.0, highest, max(2, rows // ROWS_PER_SCALE_MARK + 1))
     label_width = max(text_width(data.number(mark)) for mark in scale) + 1
     cells = width - label_width
@@ -64,11 +71,14 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     newest = round(cells * HIGHLIGHTED_FRACTION)
     labels = {round((1 - mark / scale[-1]) * (rows - 1)): data.number(mark) for mark in scale}
     tones = [Tone.PAST] * (cells - newest) + [Tone.ACCENT] * newest
-    marks = markers_between(data.happened, start, end, cells)
+    marks = markers_between((*data.happened, *outliers), start, end, cells)
     event_labels = place_labels(marks, cells, rows)
-    dots = [_height_in_dots(value, scale[-1], rows) for value in columns]
+    first_at = next((at for at, value in data.points if value is not None), end)
     stacks = [
-        _cell_column(left, right, rows, glyphs) for left, right in zip(dots[::2], dots[1::2], strict=True)
+        " " * rows
+        if (left, right) == (None, None) and not first_at < start + (cell + 1) * cell_s <= data.end
+        else _stack(left, right, scale[-1], rows, glyphs)
+        for cell, (left, right) in enumerate(zip(columns[::2], columns[1::2], strict=True))
     ]
     lines = []
     for row, row_text in enumerate(map("".join, zip(*stacks, strict=True))):
@@ -78,12 +88,38 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     return (*lines, (TextRun(" " * label_width + ticks, Tone.MUTED),))
 
 
+def _clip_outliers(data: AreaData) -> tuple[float, tuple[ChartEvent, ...]]:
+    """Return the highest value that the scale must cover, and a label for the peak if that lies far above it.
+
+    Otherwise one burst, such as a producer catching up, would flatten the chart for minutes.
+    """
+    ranked = sorted(((float(value), at) for at, value in data.points if value), reverse=True)
+    peak, peak_at = ranked[0] if ranked else (0.0, 0.0)
+    if len(ranked) >= _MAX_OUTLIERS + _MIN_ORDINARY_SAMPLES:
+        ordinary = ranked[_MAX_OUTLIERS][0]
+        if peak > _OUTLIER_FACTOR * ordinary:
+            return ordinary, (ChartEvent(peak_at - 0.5, f"▲{data.number(peak)}", Tone.KEY),)
+    return peak, ()
+
+
+def _stack(left: float | None, right: float | None, top: float, rows: int, glyphs: Glyphs) -> str:
+    """Return the characters, top to bottom, of the cell column that holds two values."""
+    if left is None and right is None:
+        return _UNKNOWN[glyphs].rjust(rows)
+    heights = _height_in_dots(left, top, rows), _height_in_dots(right, top, rows)
+    if isinstance(left, LowerBound) or isinstance(right, LowerBound):
+        # "At least zero" says no more about the total than "unknown".
+        filled = min(rows, max(1, round(max(heights) / DOTS_PER_CELL)))
+        return (_LOWER_BOUND[glyphs] * filled if any(heights) else _UNKNOWN[glyphs]).rjust(rows)
+    return _cell_column(*heights, rows, glyphs) if any(heights) else _ZERO.rjust(rows)
+
+
 def _column_means(points: Points, start: float, column_s: float, count: int) -> list[float | None]:
     """Return the mean value of each of `count` columns, or None for a column without samples.
 
     If there are more columns than seconds, several columns show the same sample.
     """
-    sums, counts = [0.0] * count, [0] * count
+    columns: list[list[float]] = [[] for _ in range(count)]
     previous_time = points[0][0] - 1.0 if points else 0.0
     for timestamp, value in points:
         first, last = (round((edge - start) / column_s) for edge in (previous_time, timestamp))
@@ -91,9 +127,8 @@ def _column_means(points: Points, start: float, column_s: float, count: int) -> 
         if value is None:
             continue
         for column in range(max(0, first), min(count, max(last, first + 1))):
-            sums[column] += value
-            counts[column] += 1
-    return [total / samples if samples else None for total, samples in zip(sums, counts, strict=True)]
+            columns[column].append(value)
+    return [derived_from(values, sum(values) / len(values)) if values else None for values in columns]
 
 
 def _height_in_dots(value: float | None, top: float, rows: int) -> int:

@@ -9,6 +9,7 @@ from string import ascii_lowercase
 from typing import Final
 
 from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound
 from ktui.widgets.charts.chart_axes import AxisTick, time_range_labels, time_ticks, value_axis_ticks
 from ktui.widgets.charts.chart_data import ChartData, Stretch
 from ktui.widgets.charts.marks import (
@@ -39,7 +40,7 @@ ITEM_SPACING: Final = 2
 EARLIER_COLUMNS: Final = 3
 LEGEND_SYMBOLS: Final = {Glyphs.BLOCKS: "━", Glyphs.ASCII: "*"}
 NO_SAMPLE_TEXT: Final = "no sample"
-_TO_ASCII: Final = str.maketrans("┤│┼└┬┴┘┐┌├─…━┊→", "||++++++++-~*:>")
+_TO_ASCII: Final = str.maketrans("┤│┼└┬┴┘┐┌├─…━┊→≥", "||++++++++-~*:>>")
 
 ChartLine = tuple[InkPiece, ...]
 
@@ -131,7 +132,9 @@ def _legend_lines(data: ChartData, width: int, max_lines: int, glyphs: Glyphs) -
 def _legend_entry(data: ChartData, number: int, glyphs: Glyphs) -> InkPiece:
     """Return the legend text (symbol, name and latest value) and the ink of series `number`."""
     series = data.series[number]
-    newest = NO_SAMPLE_TEXT if series.newest is None else data.number(series.newest)
+    newest = NO_SAMPLE_TEXT if series.newest is None else data.number(float(series.newest))
+    if isinstance(series.newest, LowerBound):
+        newest = f"≥{newest}"
     symbol = series_letter(number, len(data.series)) or LEGEND_SYMBOLS[glyphs]
     return f"{symbol} {series.name} {newest}", number
 
@@ -221,7 +224,7 @@ def _with_event_markers(
 
 def _value_ticks(data: ChartData, shown: Sequence[Sequence[Stretch]], height: int) -> list[AxisTick]:
     """Return labelled y-axis ticks that span all the visible samples."""
-    values = [value for stretches in shown for stretch in stretches for _, value in stretch]
+    values = [float(value) for stretches in shown for stretch in stretches for _, value in stretch]
     max_ticks = max(2, (height - AXIS_LINES) // ROWS_PER_MARK + 1)
     return [
         AxisTick(mark, data.number(mark)) for mark in value_axis_ticks(min(values), max(values), max_ticks)

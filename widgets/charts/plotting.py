@@ -10,10 +10,12 @@ import re
 import sys
 from collections.abc import Iterable, Sequence
 from functools import cache
+from itertools import groupby
 from types import ModuleType
 from typing import Any, Final
 
 from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound
 from ktui.widgets.charts.chart_axes import AxisTick
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Tone
@@ -119,15 +121,24 @@ def _marker(plotext: Any, symbol: str, number: int) -> Any:
 
 
 def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None:
-    """Add a curve to the plotext figure, leaving gaps between its stretches."""
-    points = [point for stretch in curve.stretches for point in stretch]
+    """Add a curve to the plotext figure, with its lower bounds shaded."""
+    parts: dict[bool, list[list[tuple[float, float]]]] = {False: [], True: []}
+    for stretch in curve.stretches:
+        for is_lower_bound, points in groupby(stretch, lambda point: isinstance(point[1], LowerBound)):
+            parts[is_lower_bound].append([(x, float(y)) for x, y in points])
+    solid, shaded = ("braille", "░") if glyphs is Glyphs.BLOCKS else (curve.letter or "*", "/")
+    _draw_stretches(plotext, parts[False], _marker(plotext, solid, number))
+    _draw_stretches(plotext, parts[True], _marker(plotext, shaded, number))
+
+
+def _draw_stretches(plotext: Any, stretches: Sequence[Sequence[tuple[float, float]]], marker: Any) -> None:
+    """Draw a line through each stretch, leaving gaps between them."""
+    points = [point for stretch in stretches for point in stretch]
     if not points:
         return
-    symbol = "braille" if glyphs is Glyphs.BLOCKS else curve.letter or "*"
-    marker = _marker(plotext, symbol, number)
     signal = plotext.figure.signal([x for x, _ in points], [y for _, y in points], marker=marker).lines()
     stretch_start = 0
-    for stretch in curve.stretches:
+    for stretch in stretches:
         signal.line(stretch_start, False)
         stretch_start += len(stretch)
     plotext.figure.draw(signal)

@@ -1,4 +1,4 @@
-"""Text sparklines with a zero baseline, in which gaps look different from zeros."""
+"""Text sparklines with a zero baseline, in which zeros, lower bounds and gaps all look different."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from math import ceil, isfinite
 from typing import Final
 
 from ktui.frozen import frozen
+from ktui.lower_bound import LowerBound, derived_from
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit
 
@@ -54,6 +55,7 @@ class SparkShape:
 
 SQUEEZED: Final = SparkShape()
 _RAMPS: Final = {Glyphs.BLOCKS: "▁▂▃▄▅▆▇█", Glyphs.ASCII: "_.-=+*#"}
+_LOWER_BOUND_RAMPS: Final = {Glyphs.BLOCKS: "⣀⣤⣶⣿", Glyphs.ASCII: ",;/%"}
 _GAPS: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: " "}
 _PADDING: Final = " "
 _IDLE_CHARACTERS: Final = frozenset((_PADDING, *_GAPS.values(), *(ramp[0] for ramp in _RAMPS.values())))
@@ -70,11 +72,16 @@ def render_sparkline(
     zero. Spaces pad the left until there are enough samples.
     """
     cells = _cell_values(values, width, shape)
-    ramp, gap = _RAMPS[shape.glyphs], _GAPS[shape.glyphs]
     highest = top or _highest(cells)
-    steps = len(ramp) - 1
-    text = "".join(gap if value is None else ramp[_level(value, highest, steps)] for value in cells)
+    text = "".join([_cell_character(value, highest, shape.glyphs) for value in cells])
     return text.rjust(max(0, width), _PADDING)
+
+
+def _cell_character(value: float | None, highest: float, glyphs: Glyphs) -> str:
+    if value is None:
+        return _GAPS[glyphs]
+    ramp = (_LOWER_BOUND_RAMPS if isinstance(value, LowerBound) else _RAMPS)[glyphs]
+    return ramp[_level(value, highest, len(ramp) - 1)]
 
 
 def colour_sparkline(drawn: str) -> Line:
@@ -155,7 +162,7 @@ def _aggregate(samples: Iterable[float | None], fold: Aggregation) -> float | No
     known = [value for value in samples if value is not None and isfinite(value)]
     if not known:
         return None
-    return max(known) if fold is Aggregation.MAX else sum(known) / len(known)
+    return derived_from(known, max(known) if fold is Aggregation.MAX else sum(known) / len(known))
 
 
 def _level(value: float, highest: float, steps: int) -> int:

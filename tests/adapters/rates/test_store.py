@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.rates.keys import CLUSTER, BytesRate, RateMethod
+from ktui.lower_bound import LowerBound
 from tests.adapters.rates.samples import CLOCK, EPOCH, Cluster, topic
 
 
@@ -244,3 +245,48 @@ def test_bytes_are_messages_times_the_mean_record_and_say_so() -> None:
     assert view.bytes_per_s(CLUSTER) == (pytest.approx(1400), RateMethod.LOG_GROWTH)
     assert view.bytes_per_s("idle") == BytesRate(0.0, RateMethod.LOG_GROWTH)
     assert view.bytes_per_s("nobody") is None
+
+
+def test_an_unreadable_partition_leaves_lower_bounds_of_the_rest() -> None:
+    cluster = Cluster(topic("payments", (1, 1, 2)), topic("orders", (1,)))
+    for second in range(1, 40):
+        unreadable = second > 3
+        offsets = {
+            "payments": [None if unreadable else second, 2 * second, 4 * second],
+            "orders": [8 * second],
+        }
+        view = cluster.tick(offsets, failed={"payments": [0]} if unreadable else {})
+
+    rates = [view.with_lower_bounds.per_s(key) for key in (CLUSTER, 1, 2, "payments", "orders")]
+    assert rates == [LowerBound(14), LowerBound(10), 4, LowerBound(6), 8]
+    assert (view.per_s(CLUSTER), view.spark("payments", 1)) == (None, (None,))
+    assert view.unmeasured == ("payments-0", 1)
+    assert view.with_lower_bounds.history(CLUSTER, 3_600)[1].value == LowerBound(14)
+    assert view.busiest(2) == ("orders", "payments")
+
+    for second in (40, 41):
+        view = cluster.tick({"payments": [second, 2 * second, 4 * second], "orders": [8 * second]})
+    assert (view.with_lower_bounds.per_s(CLUSTER), view.unmeasured) == (15, None)
+
+
+def test_a_rate_without_any_measured_partition_is_unknown() -> None:
+    cluster = Cluster(topic())
+    view = cluster.ticks("t", 0, 10, 20, None, None)
+    assert [view.with_lower_bounds.per_s(key) for key in (CLUSTER, 1, "t")] == [None] * 3
+
+
+def test_a_stop_is_not_dated_before_a_gap_in_the_samples() -> None:
+    cluster = Cluster(topic())
+    cluster.ticks("t", *range(0, 100, 10))
+    for _ in range(120):
+        gap_end = cluster.tick({}, failed={"t": [0]}).at
+    (stop,) = cluster.ticks("t", *[900] * 6).stopped
+    assert stop.at >= gap_end
+
+
+def test_snapshots_differ_until_the_last_traffic_has_left_the_chart() -> None:
+    cluster = Cluster(topic())
+    before = cluster.ticks("t", 0, *[10] * 100)
+    assert not cluster.ticks("t", 10).is_like(before)
+    before = cluster.ticks("t", *[10] * 200)
+    assert cluster.ticks("t", 10).is_like(before)

@@ -20,6 +20,7 @@ from ktui.adapters.recordings.rates_codec import (
     encode_rates_delta,
 )
 from ktui.adapters.recordings.rates_state import RatesState
+from ktui.lower_bound import LowerBound
 from tests.adapters.rates.samples import CLOCK, Cluster, topic
 
 
@@ -181,3 +182,20 @@ def test_damaged_rates_are_one_kind_of_error() -> None:
                 state.view()
         except ProtocolError:
             continue
+
+
+def test_lower_bounds_are_replayed_and_are_unknown_to_a_reader_without_them() -> None:
+    cluster = Cluster(topic("t", (1, 2)))
+    recorded = Recorded(cluster)
+    for second in range(15):
+        live = cluster.tick({"t": [10 * second, None]})
+        replayed = recorded.take()
+    assert everything(replayed) == everything(live)
+    assert (replayed.with_lower_bounds.per_s(CLUSTER), replayed.unmeasured) == (LowerBound(10), ("t-1", 1))
+
+    blobs: Blobs = []
+    encoded = encode_rates(live, blobs)
+    assert everything(decode_rates(encoded, blobs).view()) == everything(live)
+    del encoded["totals"]["lower_bounds"]
+    earlier = decode_rates(encoded, blobs).view()
+    assert {earlier.with_lower_bounds.per_s(CLUSTER), *earlier.with_lower_bounds.spark(CLUSTER, 15)} == {None}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import UTC
 
+from ktui.lower_bound import LowerBound
 from ktui.widgets.charts.area_chart import AreaData, area_chart
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.marks import ChartEvent
@@ -31,14 +32,14 @@ def drawn(data: AreaData, width: int = 64, height: int = 5, glyphs: Glyphs = Gly
 def test_heights_gaps_scale_and_times() -> None:
     lines = drawn(steps(100, None, 50))
     assert lines[0] == "100 " + "⣿" * 20 + " " * 40
-    assert lines[3][4:] == "⣿" * 20 + " " * 20 + "⣿" * 20
+    assert lines[3][4:] == "⣿" * 20 + "·" * 20 + "⣿" * 20
     assert lines[3].startswith("  0 ")
     assert lines[4].endswith("14:00:00")
 
 
-def test_what_is_more_than_nothing_can_be_seen_and_nothing_cannot() -> None:
+def test_a_tiny_value_looks_different_from_zero() -> None:
     lines = drawn(steps(100, 0, 0.1))
-    assert lines[3][4:] == "⣿" * 20 + " " * 20 + "⣀" * 20
+    assert lines[3][4:] == "⣿" * 20 + "_" * 20 + "⣀" * 20
 
 
 def test_a_line_marks_what_happened_with_its_words_where_they_fit() -> None:
@@ -74,3 +75,16 @@ def test_two_marks_say_their_words_below_each_other_where_one_row_is_too_short()
     lines = drawn(replace(steps(100, 100, 100), happened=marks))
     assert "broker 5 left⣿┊" in lines[0]
     assert "broker 12 left⣿┊" in lines[1]
+
+
+def test_complete_partial_zero_and_unknown_values_differ_without_colour() -> None:
+    for glyphs in Glyphs:
+        baseline = drawn(steps(None, 100, LowerBound(100), 0, None, each=12), glyphs=glyphs)[3][4:]
+        assert len(set(baseline[6::12])) == 5, baseline
+
+
+def test_a_short_burst_is_clipped_and_labelled_but_a_lasting_one_is_not() -> None:
+    burst = drawn(steps(*[100] * 30, 5_000, *[100] * 29, each=1))
+    assert burst[0].startswith("100 ")
+    assert "▲5k" in burst[0]
+    assert drawn(steps(*[100] * 55, *[5_000] * 5, each=1))[0].startswith("5k ")

@@ -7,6 +7,7 @@ from math import nan
 
 import pytest
 
+from ktui.lower_bound import LowerBound
 from ktui.widgets.charts import plotting
 from ktui.widgets.charts.chart_data import ChartData, ChartSeries
 from ktui.widgets.charts.chart_rendering import RenderedChart, render_chart
@@ -221,3 +222,10 @@ def test_a_library_that_cannot_be_loaded_is_a_sentence(monkeypatch: pytest.Monke
 
 def test_a_picture_as_text_has_no_blanks_at_the_end() -> None:
     assert RenderedChart(9, 2, ((("a  ", 0), ("  ", 1)), ())).text() == "a\n\n"
+
+
+def test_lower_bounds_are_shaded_and_marked_in_the_legend() -> None:
+    series = ChartSeries("orders", (0.0, 20.0, 40.0, 60.0), (100.0, 100.0, LowerBound(60), LowerBound(60)))
+    text = render_chart(ChartData("Rate", (series,)), 60, 12).text()
+    assert "orders ≥60" in text
+    assert "░" * 10 in text

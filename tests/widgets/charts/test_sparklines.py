@@ -4,6 +4,7 @@ from math import inf, nan
 
 import pytest
 
+from ktui.lower_bound import LowerBound
 from ktui.widgets.charts.sparklines import (
     Aggregation,
     Glyphs,
@@ -129,3 +130,8 @@ async def test_rate_cells_stand_in_columns_of_one_table() -> None:
         await pilot.resize_terminal(22, 4)
         await pilot.pause()
         assert shown_lines(table)[1] == "▌  a       8.1k   ▅█"
+
+
+def test_a_lower_bound_looks_different_also_in_a_cached_cell() -> None:
+    assert render_sparkline((8.0, LowerBound(8), LowerBound(0), 0.0, None), 5) == "█⣿⣀▁·"
+    assert rate_cell("8", (8.0, 8.0)) != rate_cell("8", (LowerBound(8), 8.0))

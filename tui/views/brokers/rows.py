@@ -312,7 +312,7 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tu
 
 def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:
     """Return a broker's message and byte rate cells, plus outgoing rate and idle ratio if broker metrics exist."""
-    cells = (renderer.cell(broker), bytes_cell(renderer.rates.bytes_per_s(broker)))
+    cells = (renderer.cell(broker), bytes_cell(renderer.rates.with_lower_bounds.bytes_per_s(broker)))
     if not renderer.rates.exact:
         return cells
     out, idle = renderer.rates.bytes_out_per_s(broker), renderer.rates.handler_idle(broker)

@@ -9,7 +9,7 @@ from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode, QuorumReplica
 from ktui.adapters.cluster.node_states import NodeCondition, broker_health, voter_health
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells.rates import sparkline_samples
+from ktui.tui.cells.rates import shared_scale_max, sparkline_samples
 from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.labels import CONTROLLER_SYMBOL, MODE_LABELS, release_label
 from ktui.tui.text.node_states import node_label, node_symbol
@@ -124,9 +124,11 @@ def _traffic_line(facts: OverviewFacts, broker: Broker, width: int) -> Line:
     start = TextRun(f"{' ' * 6}{fit(broker_address(broker), _RACK_WIDTH + bar)}", Tone.MUTED)
     if broker.state is not BrokerState.UP:
         return (start,)
-    sparkline = fit(render_sparkline(sparkline_samples(facts.rates, broker.id, bar), bar // 2), bar // 2)
-    per_s = TextRun(f"{rate(facts.rates.per_s(broker.id)):>{_NUMBER_WIDTH - 1}}   ", Tone.MUTED)
-    return (start, per_s, TextRun(sparkline, Tone.PAST), TextRun(f"{'msg/s':>{_DISK_WIDTH}}", Tone.MUTED))
+    top = shared_scale_max(facts.rates, (other.id for other in facts.snapshot.brokers), bar // 2)
+    sparkline = render_sparkline(sparkline_samples(facts.rates, broker.id, bar // 2), bar // 2, top=top)
+    # The unit stays beside the number, which is under the heading "leaders".
+    per_s = f"{rate(facts.rates.with_lower_bounds.per_s(broker.id)):>{_NUMBER_WIDTH - 1}} msg/s "
+    return (start, TextRun(per_s, Tone.MUTED), TextRun(sparkline, Tone.PAST))
 
 
 def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:

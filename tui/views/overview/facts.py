@@ -42,7 +42,7 @@ class OverviewFacts:
     damage: PartitionImpact = NO_IMPACT
     rates: RatesSnapshot = EMPTY_RATES
     curve: Points = ()
-    """The history of the cluster's message rate. It stops advancing while nothing is produced."""
+    """The history of the cluster's message rate."""
     busiest: tuple[BusyTopic, ...] = ()
     largest: Sequence[NameAndBytes] = ()
     groups: GroupsSnapshot = EMPTY_GROUPS

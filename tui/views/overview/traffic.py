@@ -9,21 +9,23 @@ from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.lower_bound import LowerBound
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import SparkWidths, shared_scale_max, sparkline_samples
 from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.text.application_rate import application_history, split_produce_rate
 from ktui.tui.text.chart_marks import timeline_markers
-from ktui.tui.text.formats import rate, size, size_with_unit
+from ktui.tui.text.formats import rate, size, size_with_unit, spaced_rate
 from ktui.tui.text.names import short_name
+from ktui.tui.text.sanitise import safe
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
 from ktui.widgets.charts.chart_axes import short_number
 from ktui.widgets.charts.sparklines import render_sparkline
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
-from ktui.widgets.text.fitting import fit
+from ktui.widgets.text.fitting import fit, text_width
 
 CLUSTER_SPARK_WIDTHS: Final = SparkWidths(24, 40, 60)
 SPANS_S: Final = (60.0, 120.0, 300.0)
@@ -35,14 +37,13 @@ RECENT_S: Final = 300.0
 """How long a topic counts as having recently gone idle or become active."""
 SURGE_FACTOR: Final = 2.0
 """The factor by which a topic's rate must grow to be highlighted."""
-IDLE_AFTER_S: Final = 10.0
-"""The time without messages after which the chart stops advancing."""
 MAX_EVENT_MARKS: Final = 3
 LARGEST: Final = "largest"
 _NUMBER_WIDTH: Final = 8
 _SURGE_WIDTH: Final = 6
 _SIZE_WIDTH: Final = 11
 """The width of the size column, which fits `1,005 bytes`."""
+_TITLE_PADDING: Final = 6
 _SPARK_SHARE: Final = 0.4
 CHART: Final = Location(ScreenName.CHART)
 TOPICS: Final = Location(ScreenName.TOPICS, aspect="busiest")
@@ -51,11 +52,10 @@ TOPICS: Final = Location(ScreenName.TOPICS, aspect="busiest")
 def message_rate_history(rates: RatesSnapshot, before: Points) -> Points:
     """Return the message rate of applications over the last few minutes.
 
-    While nothing is produced, return the previous points (`before`), so that the screen does not change.
+    While both they and the previous points (`before`) are all zero, return those, so that nothing is redrawn.
     """
     points = application_history(rates, SPANS_S[-1])
-    is_idle = all(not value for at, value in points if at > rates.at - IDLE_AFTER_S)
-    return before if is_idle and before else points
+    return before if before and all(value == 0.0 for _, value in (*before, *points)) else points
 
 
 def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
@@ -64,13 +64,16 @@ def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     name = TextRun("Messages per second", Tone.TITLE)
     if rates is EMPTY_RATES or facts.snapshot.sees_no_topic:
         return Panel((name,), rows=(PanelRow((TextRun("no data yet", Tone.MUTED),)),), key=RowLink(CHART))
-    notes = [format_byte_rate(rates.bytes_per_s(CLUSTER))]
+    notes = [format_byte_rate(rates.with_lower_bounds.bytes_per_s(CLUSTER))]
     bytes_out = rates.bytes_out_per_s(CLUSTER)
     notes += [f"out {size(round(bytes_out))}/s"] if bytes_out is not None else []
     by_applications, internal = split_produce_rate(rates)
     notes += [f"+{rate(internal)} internal"] if internal else []
-    current_rate = TextRun(f"  {rate(by_applications)}", Tone.KEY)
+    current_rate = TextRun(f"  {spaced_rate(by_applications)}", Tone.KEY)
     note_text = "   ".join(filter(None, notes))
+    if isinstance(by_applications, LowerBound):
+        room = width - text_width(name.text + current_rate.text) - _TITLE_PADDING
+        note_text = _unmeasured_note(rates, room)
     lines: Sequence[Line] = ((TextRun(_no_traffic_message(rates), Tone.MUTED),),)
     if any(value for _, value in facts.curve):
         lines = area_chart(_chart_data(facts), width, rows, facts.glyphs)
@@ -80,18 +83,32 @@ def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     )
 
 
+def _unmeasured_note(rates: RatesSnapshot, width: int) -> str:
+    """Say what is missing from the cluster's rate, naming a partition if there is room."""
+    if rates.unmeasured is None:
+        return "partly measured"
+    example, total = rates.unmeasured
+    others = f" and {total - 1:,} more" if total > 1 else ""
+    named = f"{safe(example)}{others} not measured"
+    return named if text_width(named) <= width else f"{total:,} not measured"
+
+
 def _no_traffic_message(rates: RatesSnapshot) -> str:
     """Return the text to show when there is no traffic to display.
 
     An unknown rate is not reported as zero, because unresponsive leaders may still be receiving records.
     """
-    return "no data yet" if rates.per_s(CLUSTER) is None else "No records are being produced."
+    if rates.per_s(CLUSTER) is not None:
+        return "No records are being produced."
+    if rates.with_lower_bounds.per_s(CLUSTER) is not None:
+        return "No traffic on the measured partitions."
+    return "The rate is unknown." if sparkline_samples(rates, CLUSTER, int(SPANS_S[-1])) else "no data yet"
 
 
 def _chart_data(facts: OverviewFacts) -> AreaData:
     """Return the points, time span and event marks for the message rate chart."""
     known = [at for at, value in facts.curve if value is not None]
-    length = known[-1] - known[0] if known else 0.0
+    length = facts.curve[-1][0] - known[0] if known else 0.0
     span = next((span for span in SPANS_S if span >= length), SPANS_S[-1])
     return AreaData(
         facts.curve,
@@ -133,7 +150,7 @@ def busiest_topics_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     shown = tuple(PanelRow(line, RowLink(Location(ScreenName.TOPIC, name))) for name, line in lines.items())[
         :rows
     ]
-    notes = (TextRun(f"{'msg/s':>{_NUMBER_WIDTH}}{'before':>{_NUMBER_WIDTH}}".lstrip(), Tone.MUTED),)
+    notes = (TextRun(f"msg/s (30s){'before':>{_NUMBER_WIDTH}}", Tone.MUTED),)
     return Panel((TextRun("Busiest topics", Tone.TITLE),), notes, shown)
 
 
@@ -141,10 +158,11 @@ def _busy_topic_line(
     facts: OverviewFacts, busy: BusyTopic, label: str, spark_width: int, scale_max: float | None
 ) -> Line:
     """Format a topic's name, sparkline, and current and previous message rates."""
-    surge = surge_label(busy)
-    sparkline = render_sparkline(
-        sparkline_samples(facts.rates, busy.name, 2 * spark_width), spark_width, top=scale_max
-    )
+    is_measured = facts.rates.with_lower_bounds.per_s(busy.name) is not None
+    has_stopped = any(change.topic == busy.name for change in facts.rates.stopped)
+    surge = surge_label(busy) if is_measured and not has_stopped else ""
+    samples = sparkline_samples(facts.rates, busy.name, 2 * spark_width) or (None,) * spark_width
+    sparkline = render_sparkline(samples, spark_width, top=scale_max)
     older = len(sparkline) * 3 // 4
     tones = (Tone.WARN, Tone.WARN) if surge else (Tone.PAST, Tone.ACCENT)
     return (
@@ -152,7 +170,7 @@ def _busy_topic_line(
         TextRun(sparkline[:older], tones[0]),
         TextRun(sparkline[older:], tones[1]),
         TextRun(fit(surge, _SURGE_WIDTH, Align.RIGHT), Tone.WARN),
-        TextRun(fit(rate(busy.per_s), _NUMBER_WIDTH, Align.RIGHT), Tone.TITLE),
+        TextRun(fit(rate(busy.per_s if is_measured else None), _NUMBER_WIDTH, Align.RIGHT), Tone.TITLE),
         TextRun(
             fit("" if busy.before is None else rate(busy.before), _NUMBER_WIDTH, Align.RIGHT), Tone.MUTED
         ),
@@ -174,7 +192,7 @@ def surge_label(busy: BusyTopic) -> str:
 
     The label is `new` if the previous rate was zero or negligible.
     """
-    if busy.before is None or busy.per_s < SURGE_FACTOR * busy.before:
+    if busy.before is None or isinstance(busy.before, LowerBound) or busy.per_s < SURGE_FACTOR * busy.before:
         return ""
     factor = busy.per_s / busy.before if busy.before else 0.0
     return f"×{factor:.0f}" if 0 < factor < 1_000 else "new"

@@ -11,7 +11,7 @@ from textual.widget import Widget
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.problems.model import ProblemKind
-from ktui.adapters.rates.busiest import BusyTopic, busiest_topics
+from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
 from ktui.tui.actions.selection import Selection
@@ -114,7 +114,10 @@ class OverviewView(View):
             self._largest = yield from find_largest_topics(snapshot.sizes, MAX_LISTED_TOPICS)
             self._sizes_revision = snapshot.sizes.revision
         busiest = yield from busiest_topics(rates, MAX_LISTED_TOPICS)
-        self._busiest = tuple(busy for busy in busiest if not is_internal(snapshot.topics, busy.name))
+        unmeasured = yield from unmeasured_topics(rates, MAX_LISTED_TOPICS)
+        by_name = {busy.name: busy for busy in (*busiest, *unmeasured)}
+        ranked = sorted(by_name.values(), key=lambda busy: -(busy.per_s or busy.before or 0.0))
+        self._busiest = tuple(busy for busy in ranked if not is_internal(snapshot.topics, busy.name))
         self._curve = message_rate_history(rates, self._curve)
 
     def _show_panels(self, _: None) -> None:

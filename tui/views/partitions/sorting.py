@@ -111,7 +111,7 @@ def rate_sort_key(rates: RatesSnapshot) -> PartitionSortKey:
     """
 
     def key(topic: Topic) -> Sequence[int]:
-        total = rates.per_s(topic.name)
+        total = rates.with_lower_bounds.per_s(topic.name)
         average = 1 if total is None else -round(1_000 * total / max(1, topic.partition_count))
         if topic.name not in rates.partitions:
             return [average] * topic.partition_count

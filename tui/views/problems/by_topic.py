@@ -84,7 +84,7 @@ def _topic_row(topic: Topic, context: TopicProblemContext) -> Row:
     else:
         state, in_sync, impact = TextRun(REASSIGNING_LABEL, Tone.MUTED), TextRun(""), "planned"
         count = topic.health.moving
-    per_s = context.rates.per_s(topic.name)
+    per_s = context.rates.with_lower_bounds.per_s(topic.name)
     cells = (
         TextRun(safe(topic.name), Tone.TITLE if state.tone is Tone.BAD else Tone.NORMAL),
         state,

@@ -12,7 +12,15 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import RateRenderer, sparkline_samples
-from ktui.tui.text.formats import UNKNOWN, counted, duration_ms, number, rate, size_with_unit, topic_id
+from ktui.tui.text.formats import (
+    UNKNOWN,
+    counted,
+    duration_ms,
+    number,
+    size_with_unit,
+    spaced_rate,
+    topic_id,
+)
 from ktui.tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS, topic_health_text
 from ktui.tui.text.node_states import topic_stall_label
 from ktui.tui.text.read_failures import missing_value_text
@@ -64,15 +72,15 @@ def _retention_labels(topic: Topic) -> Iterator[str]:
 def _throughput_line(topic: Topic, renderer: RateRenderer) -> Line:
     """Format a topic's throughput, as in `3.9k msg/s ▅▅▅▆▆   1.2 MiB/s est.   152 bytes per record`."""
     rates, width = renderer.rates, renderer.spark_width
-    per_s = rates.per_s(topic.name)
-    parts = [format_byte_rate(rates.bytes_per_s(topic.name))]
+    per_s = rates.with_lower_bounds.per_s(topic.name)
+    parts = [format_byte_rate(rates.with_lower_bounds.bytes_per_s(topic.name))]
     record_bytes = rates.record_bytes(topic.name)
     if record_bytes is not None:
         parts.append(f"{size_with_unit(round(record_bytes))} per record")
     sparkline = render_sparkline(sparkline_samples(rates, topic.name, width), width)
     tone = Tone.NORMAL if per_s else Tone.MUTED
     return line(
-        TextRun(f"{rate(per_s)} msg/s ", tone),
+        TextRun(f"{spaced_rate(per_s)} msg/s ", tone),
         *colour_sparkline(sparkline),
         TextRun("   " + "   ".join(filter(None, parts))),
     )

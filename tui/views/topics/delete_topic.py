@@ -28,7 +28,8 @@ class DeleteTopicDialog(ChangeDialog):
     def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
         """Format the deletion plan together with the topic's current message rate."""
         settings = self._state.settings
-        per_s = self._state.newest_rates.per_s(self._topic_name)
+        rates = self._state.newest_rates
+        per_s = rates.with_lower_bounds.per_s(self._topic_name) or rates.per_s(self._topic_name)
         return deletion_lines(plan, settings.name, settings.environment, per_s=per_s, now=self._state.now())
 
 

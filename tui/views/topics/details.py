@@ -189,11 +189,11 @@ def _consumer_row(consumer: TopicConsumer, topic: str, groups: GroupsSnapshot) -
 
 def _rate_chart_lines(topic: Topic, context: TopicDetailContext, width: int) -> Sequence[Line]:
     """Return a chart of the topic's recent message rate, or no lines if it had no traffic."""
-    points = context.rates.rates.history(topic.name, SPANS_S[-1])
+    points = context.rates.rates.with_lower_bounds.history(topic.name, SPANS_S[-1])
     known = [at for at, value in points if value is not None]
     if not any(value for _, value in points):
         return ()
-    span = next((span for span in SPANS_S if span >= known[-1] - known[0]), SPANS_S[-1])
+    span = next((span for span in SPANS_S if span >= points[-1].at - known[0]), SPANS_S[-1])
     data = AreaData(points, points[-1][0], span, short_number, context.zone)
     chart = area_chart(data, width, CHART_ROWS - 1, context.glyphs)
     return ((TextRun("   Messages per second", Tone.MUTED),), *chart)

@@ -215,7 +215,7 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
     """Build the table row for one topic."""
     bytes_on_disk, bytes_in = (
         look.sizes.get(topic.name),
-        (look.rates.ordered_by or look.rates.rates).bytes_per_s(topic.name),
+        (look.rates.ordered_by or look.rates.rates).with_lower_bounds.bytes_per_s(topic.name),
     )
     partitions, replication_factor, min_isr, health, retention_cell = _fixed_cells(topic)
     health = topic_stall_label(look.stalls, topic) or health
@@ -310,7 +310,7 @@ def sort_key(
     """Return the ascending sort key for a column. `of_now` holds the current message rates."""
 
     def by_bytes(topic: Topic) -> int | None:
-        bytes_in = of_now.bytes_per_s(topic.name)
+        bytes_in = of_now.with_lower_bounds.bytes_per_s(topic.name)
         return None if bytes_in is None else -round(1_000 * bytes_in.per_s)
 
     orders: dict[str, SortKey] = {

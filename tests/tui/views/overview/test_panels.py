@@ -22,7 +22,7 @@ from ktui.adapters.problems.model import (
 )
 from ktui.adapters.problems.tracker import ProblemTracker
 from ktui.adapters.rates.activity import ActivityChange
-from ktui.adapters.rates.busiest import BusyTopic, busiest_topics
+from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.lists.impact import ImpactLevel, ImpactScanner
@@ -44,6 +44,7 @@ from ktui.tui.views.overview.view import find_largest_topics
 from ktui.widgets.panels.panel import Panel, PlacedPanel
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cell_width
+from tests.adapters.rates import samples
 from tests.tui.builders import (
     GIB,
     NOW,
@@ -321,13 +322,37 @@ def test_the_headline_is_what_applications_write() -> None:
     assert "+24 internal" in plain(chart.notes)
 
 
-def test_the_curve_stands_still_while_nothing_is_written() -> None:
-    first = rates({CLUSTER: (*(50.0,) * 30, *(0.0,) * 12)}, at=NOW)
-    later = rates({CLUSTER: (*(50.0,) * 20, *(0.0,) * 22)}, at=NOW + 10)
-    again = rates({CLUSTER: (*(50.0,) * 20, *(0.0,) * 21, 3.0)}, at=NOW + 10)
-    drawn = message_rate_history(first, ())
-    assert message_rate_history(later, drawn) is drawn
-    assert message_rate_history(again, drawn) is not drawn
+@pytest.mark.parametrize("recent", [0.0, None])
+def test_the_chart_never_shows_old_traffic_as_current(recent: float | None) -> None:
+    last_visit = message_rate_history(rates({CLUSTER: (50.0,) * 30}, at=NOW), ())
+    later = rates({CLUSTER: (*(50.0,) * 30, *(recent,) * 35)}, at=NOW + 35)
+    assert message_rate_history(later, last_visit)[-1] == (NOW + 35, recent)
+
+
+def test_the_chart_is_held_once_its_whole_window_is_zero() -> None:
+    drawn = message_rate_history(rates({CLUSTER: (0.0,) * 30}, at=NOW), ())
+    assert message_rate_history(rates({CLUSTER: (0.0,) * 40}, at=NOW + 10), drawn) is drawn
+
+
+def test_an_outage_leaves_a_lower_bound_and_keeps_the_affected_topics_listed() -> None:
+    cluster = samples.Cluster(samples.topic("payments", (2, 1)), samples.topic("orders", (2,)))
+    for second in range(100):
+        on_broker_2 = 5 * second if second < 30 else None
+        now = cluster.tick({"payments": [on_broker_2, 104 * second], "orders": [on_broker_2]})
+    listed = (*run_steps_sync(busiest_topics(now, 5)), *run_steps_sync(unmeasured_topics(now, 5)))
+    outage = facts(small(), rates=now, curve=message_rate_history(now, ()), busiest=listed)
+
+    chart = chart_panel(outage, 76, 6)
+    assert plain(chart.title).endswith("≥ 104")
+    assert "payments-0 and 1 more" in plain(chart.notes)
+    rows = [row.split() for row in lines(busiest_topics_panel(outage, 76, 6))]
+    assert [(row[0], row[-2]) for row in rows] == [("payments", "≥104"), ("orders", "?")]
+
+
+def test_broker_sparklines_share_one_scale() -> None:
+    skewed = rates({1: (749.0,) * 30, 2: (12.0,) * 30, 3: (12.0,) * 30})
+    traffic = [row for row in lines(broker_panel(facts(small(), rates=skewed), 70, 20)) if "msg/s" in row]
+    assert ["█" in row for row in traffic] == [True, False, False]
 
 
 def test_what_stopped_and_began_stands_among_what_happened() -> None:
