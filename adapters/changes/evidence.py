@@ -53,6 +53,7 @@ class ChangeEvidence:
     notes: tuple[str, ...] = ()
     topic: TopicDescription | None = None
     rollback_path: Path | None = None
+    rollback_options: tuple[str, ...] = ()
 
     @property
     def is_unknown(self) -> bool:
@@ -92,6 +93,7 @@ def evaluate_evidence(evidence: ChangeEvidence) -> ChangeOutcome:
         evidence.topic,
         notes=tuple(notes),
         rollback_path=evidence.rollback_path,
+        rollback_options=evidence.rollback_options,
     )
 
 

@@ -280,7 +280,9 @@ class ChangeExecutor:
         self._on_done(plan.change)
         notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
         file = outcome.rollback_path
-        rollback = None if file is None else format_rollback_command(file, self._target)
+        rollback = (
+            None if file is None else format_rollback_command(file, self._target, outcome.rollback_options)
+        )
         return replace(outcome, saved_to=saved_to, notes=notes, rollback_command=rollback)
 
     async def _enforce_guards(self, plan: ChangePlan, typed: str | None) -> None:

@@ -129,6 +129,8 @@ class ChangeOutcome:
     """The file with the replicas from before a reassignment."""
     rollback_command: str | None = None
     """The `ktui` command that plans a rollback from that file, on the same cluster."""
+    rollback_options: tuple[str, ...] = ()
+    """The throttle and limits in that command."""
 
     @property
     def is_done(self) -> bool:

@@ -35,12 +35,14 @@ def format_create_command(change: CreateTopic, target: ConnectionConfig) -> str:
     return format_ktui_command(create_topic_args(change), target)
 
 
-def format_rollback_command(file: Path, target: ConnectionConfig) -> str:
+def format_rollback_command(file: Path, target: ConnectionConfig, options: tuple[str, ...] = ()) -> str:
     """Return the command that plans a reassignment from a rollback file, including the connection options.
 
-    It omits `--execute`, because it has no throttle and the plan warns about that.
+    It omits `--execute`, so that the plan can be reviewed first.
     """
-    return format_ktui_command(("partition", "reassign", "--reassignment-json-file", str(file)), target)
+    return format_ktui_command(
+        ("partition", "reassign", *options, "--reassignment-json-file", str(file)), target
+    )
 
 
 def topic_spec_args(change: CreateTopic) -> list[str]:

@@ -19,6 +19,7 @@ from ktui.adapters.changes.reassignments.balance_operation import (
     UNDO,
     BalanceOperation,
     audit_parameters,
+    check_existing_rates,
     describe_work,
     moved_topics,
     pace_facts,
@@ -59,6 +60,8 @@ class BalanceDisks(Change):
     """The run that applying the plan starts. Nothing of it is saved before then."""
     on_progress: Callable[[float], None] = field(default=lambda done: None, compare=False)
     """The callback for the fraction of planning that is done. It runs on another thread, and may raise to cancel."""
+    expected_throttle: int | None = None
+    """The lowest rate at which moves will run, given the brokers' existing throttles. Set during planning."""
 
     @property
     def moves(self) -> tuple[Move, ...]:
@@ -97,7 +100,8 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
         refusals = await _unfinished_run_refusals(context.state_folder, cluster_id)
         placement = change.placement or await _plan_placement(context, change)
         journal = MoveJournal.create(context.state_folder, cluster_id, placement.moves, change.settings)
-        change = replace(change, placement=placement, journal=journal)
+        pace, existing = await check_existing_rates(context, journal, change.settings)
+        change = replace(change, placement=placement, journal=journal, expected_throttle=pace.throttle)
         return PlanDraft(
             change,
             request=f"AlterPartitionReassignments: {describe_work(placement.moves)}",
@@ -106,6 +110,7 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
             warnings=(
                 *(() if placement.why is None else (placement.why,)),
                 *placement.notes,
+                *existing,
                 *(pace_warnings(change.settings) if placement.moves else ()),
             ),
             refusals=refusals,
@@ -173,7 +178,7 @@ def _facts(change: BalanceDisks, placement: PlacementPlan) -> Iterator[str]:
     """Yield what the plan moves and how long that takes, or why it moves nothing."""
     if placement.moves:
         yield f"Moves {describe_work(placement.moves)}."
-        yield from pace_facts(placement.moves, change.settings)
+        yield from pace_facts(placement.moves, replace(change.settings, throttle=change.expected_throttle))
     elif not placement.reachable:
         yield "Nothing to move: no worthwhile move gets closer to the goal."
     elif change.below is not None:

@@ -130,7 +130,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             request=f"AlterPartitionReassignments: cancel for {format_count(len(moves), 'partition')}",
             undo="Start the reassignment again. Data that was already copied will be copied again.",
             facts=tuple(_plan_lines(moves)),
-            warnings=(*skipped, *_throttle_warnings(involved, throttled)),
+            warnings=(*skipped, *_order_warnings(moves), *_throttle_warnings(involved, throttled)),
         )
 
     def parameters(self, plan: ChangePlan, change: CancelReassignment) -> Mapping[str, object]:
@@ -244,6 +244,19 @@ async def _still_reassigning(
     """Return the requested partitions that are still being reassigned, or UNKNOWN if they cannot be listed."""
     running = await best_effort(fetch_reassignments(context.admin, context.timeout_s))
     return UNKNOWN if running is UNKNOWN else requested & running.keys()
+
+
+def _order_warnings(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
+    """Warn about the moves that put a new replica first, because their old preferred leader is no longer known."""
+    count = sum(
+        move.replicas[0] in move.adding and len(move.replicas) > len(move.adding) + 1
+        for move in moves.values()
+    )
+    if count:
+        yield (
+            f"Kafka does not restore the replica order, so {format_count(count, 'partition')} may get another "
+            "preferred leader. A ktui process that is running the reassignment restores it, as does the rollback file."
+        )
 
 
 def _throttle_warnings(involved: Collection[int], throttles: ThrottleStatus | Unknown) -> Iterator[str]:

@@ -26,18 +26,28 @@ from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, OutcomeState, PlanDraft
-from ktui.adapters.changes.reassignments.batched.disks import read_disks
+from ktui.adapters.changes.reassignments.batched.disks import read_disks, require_room
+from ktui.adapters.changes.reassignments.batched.drain import describe_remaining, replicas_on, require_empty
 from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.batched.journal_file import find_journal, unfinished_run_error
 from ktui.adapters.changes.reassignments.batched.outcome import interruption_text
+from ktui.adapters.changes.reassignments.batched.replica_order import restore_order, unordered_notes
 from ktui.adapters.changes.reassignments.batched.requests import name_log_dirs, send_reassignments
 from ktui.adapters.changes.reassignments.batched.runner import run_moves
-from ktui.adapters.changes.reassignments.completion import explain_misplaced, wait_for_reassignments
+from ktui.adapters.changes.reassignments.broker_rates import ExistingRates, group_by_rate
+from ktui.adapters.changes.reassignments.completion import (
+    MisplacedPartitions,
+    explain_misplaced,
+    wait_for_reassignments,
+)
 from ktui.adapters.changes.reassignments.copy_size import copy_warnings
 from ktui.adapters.changes.reassignments.current_replicas import check_replicas_unchanged, fetch_replicas
 from ktui.adapters.changes.reassignments.fewer_replicas import check_fewer_replicas
 from ktui.adapters.changes.reassignments.hidden_replicas import HiddenReplicasWarning, check_hidden_replicas
-from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle, involved_brokers
+from ktui.adapters.changes.reassignments.move_throttle import (
+    ReassignmentThrottle,
+    brokers_of_throttled_moves,
+)
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.request import (
     EMPTY_REASSIGNMENT_REQUEST,
@@ -47,18 +57,18 @@ from ktui.adapters.changes.reassignments.request import (
 from ktui.adapters.changes.reassignments.rollback import (
     new_rollback_path,
     original_replicas,
+    rollback_options,
     save_rollback_file,
 )
 from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
-    ThrottleStatus,
-    fetch_throttle_status,
 )
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -110,6 +120,10 @@ class Reassign(Change):
     """The batched run that applying the plan starts, if the moves per broker are limited."""
     ignores_min_isr: bool = False
     """Whether to remove replicas even if brokers then reject every write with acks=all."""
+    has_limit: bool = False
+    """Whether the user specified `limit`, which then also applies to brokers that the user chose."""
+    from_broker: int | None = None
+    """The broker that replicas are moved off, even if only those of some topics."""
 
 
 class ReassignOperation(Operation[Reassign]):
@@ -133,9 +147,12 @@ class ReassignOperation(Operation[Reassign]):
 
     def build_change(self, values: Values) -> Reassign:
         limit = values.get("limit")
-        wanted = ReassignmentRequest(values["topics"], **dict([values["how"]]), limit=limit or DEFAULT_LIMIT)
-        if limit is not None and wanted.factor is None and wanted.from_broker is None:
-            raise ConfigError("--limit requires --from-broker or --replication-factor.")
+        wanted = ReassignmentRequest(
+            values["topics"],
+            **dict([values["how"]]),
+            limit=limit or DEFAULT_LIMIT,
+            has_limit=limit is not None,
+        )
         if wanted.factor is not None and not wanted.topics:
             raise ConfigError("To change the replication factor, specify at least one topic.")
         return Reassign(
@@ -183,38 +200,23 @@ class ReassignOperation(Operation[Reassign]):
 
     def command_args(self, change: Reassign) -> tuple[str, ...]:
         moves = (f"{topic}:{index}={':'.join(map(str, new))}" for (topic, index), new in change.moves.items())
-        throttle = () if change.throttle is None else ("--throttle", str(change.throttle))
-        pace = () if change.moves_per_broker is None else ("--max-moves", str(change.moves_per_broker))
         assignments = (
             ("--reassignment-json-file", "FILE")
             if len(change.moves) > MAX_REASSIGNED_PARTITIONS
             else (word for move in moves for word in ("--move", move))
         )
         override = ("--ignore-min-isr",) if change.ignores_min_isr else ()
-        return ("partition", "reassign", *assignments, *throttle, *pace, *override, "--execute")
+        return ("partition", "reassign", *assignments, *_pace_options(change), *override, "--execute")
 
     def kafka_command_args(self, change: Reassign) -> tuple[str, ...]:
         throttle = () if change.throttle is None else ("--throttle", str(change.throttle))
         return ("kafka-reassign-partitions.sh", "--execute", "--reassignment-json-file", "FILE", *throttle)
 
     async def plan(self, context: PlanContext, change: Reassign) -> PlanDraft:
-        hidden = None
-        if change.drained is not None:
-            topics = context.snapshot.topics
-            hidden = await check_hidden_replicas(
-                context.admin, change.drained, lambda name: topics.get(name) is not None
-            )
-        if not change.moves:
-            raise _nothing_to_reassign_error(hidden)
+        drain_warnings = await _check_drain(context, change)
         current = await fetch_replicas(context.admin, change.moves)
         down = _down_brokers(context, change, current)
         running = await best_effort(fetch_reassignments(context.admin, context.target.timeout_s))
-        throttled = (
-            await best_effort(fetch_throttle_status(context.admin, ()))
-            if change.throttle is not None
-            else UNKNOWN
-        )
-        busy = frozenset() if running is UNKNOWN else involved_brokers(running.values())
         original = original_replicas(current, unknown_to_none(running) or {})
         min_isr_warnings, refusals = await check_fewer_replicas(context, original, change.moves)
         return PlanDraft(
@@ -225,7 +227,7 @@ class ReassignOperation(Operation[Reassign]):
             "file that ktui saves.",
             facts=tuple(_plan_lines(change, current)),
             warnings=(
-                *(() if hidden is None else (hidden.sentence,)),
+                *drain_warnings,
                 *await copy_warnings(
                     context.admin,
                     current,
@@ -237,7 +239,7 @@ class ReassignOperation(Operation[Reassign]):
                 *_plan_warnings(change, current, running),
                 *min_isr_warnings,
                 *_down_broker_warnings(change, down),
-                *_throttle_warnings(change, _involved_brokers(change, current), throttled, busy),
+                *await _check_throttles(context, change, current, unknown_to_none(running) or {}),
             ),
             refusals=() if change.ignores_min_isr else refusals,
             disks=() if change.placement is None else change.placement.brokers,
@@ -274,7 +276,7 @@ class ReassignOperation(Operation[Reassign]):
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Reassign) -> ChangeEvidence:
         if change.journal is not None:
-            return await _run_in_batches(context, change, change.journal)
+            return await run_moves(context, change.journal)
         path = change.rollback_path
         assert path is not None
         assert change.original is not None
@@ -291,7 +293,7 @@ class ReassignOperation(Operation[Reassign]):
             with contextlib.suppress(OSError):  # Nothing was reassigned, so there is nothing to roll back.
                 path.unlink()
             raise
-        return replace(evidence, rollback_path=path)
+        return replace(evidence, rollback_path=path, rollback_options=_pace_options(change))
 
     async def _start_together(
         self, context: ApplyContext, plan: ChangePlan, change: Reassign
@@ -350,21 +352,28 @@ async def _with_files(
 ) -> Reassign:
     """Return the change with its rollback file and any journal. Neither is saved before the plan is applied.
 
-    Raises RequestError if the change is batched and the cluster has an unfinished run.
+    Raises RequestError if the change is batched and the cluster has an unfinished run, or if moves that start
+    together would pass the user's disk limit.
     """
+    moves = [Move(key, original[key], new, None) for key, new in change.moves.items()]
     if change.moves_per_broker is None:
+        if change.has_limit and change.placement is None:
+            require_room(
+                await read_disks(context.admin, moves, context.identity.brokers), moves, change.limit
+            )
         return replace(change, original=original, rollback_path=new_rollback_path(context.state_folder))
     cluster_id = context.identity.cluster_id
     if (unfinished := await asyncio.to_thread(find_journal, context.state_folder, cluster_id)) is not None:
         raise unfinished_run_error(unfinished)
-    moves = [Move(key, original[key], new, None) for key, new in change.moves.items()]
     disks = await read_disks(context.admin, moves, context.identity.brokers)
     log_dirs = {
         move.partition: move.log_dirs for move in (change.placement.moves if change.placement else ())
     }
-    # Brokers that the user chose are only protected from a full disk.
+    # By default, brokers that the user chose are only protected from a full disk.
     settings = BatchSettings(
-        change.throttle, change.limit if change.placement else 1.0, change.moves_per_broker
+        change.throttle,
+        change.limit if change.placement or change.has_limit else 1.0,
+        change.moves_per_broker,
     )
     journal = MoveJournal.create(
         context.state_folder,
@@ -375,28 +384,51 @@ async def _with_files(
         ),
         settings,
     )
+    journal.is_full_drain = change.drained is not None
+    journal.drained_broker = change.drained if journal.is_full_drain else change.from_broker
     return replace(change, original=original, rollback_path=journal.rollback_path, journal=journal)
 
 
-async def _run_in_batches(context: ApplyContext, change: Reassign, journal: MoveJournal) -> ChangeEvidence:
-    """Run the moves a few at a time, and check that a drained broker holds nothing that the plan missed."""
-    evidence = await run_moves(context, journal)
-    return await _with_hidden_replicas(context, change, evidence) if evidence.is_seen else evidence
-
-
-async def _with_hidden_replicas(
-    context: ApplyContext, change: Reassign, evidence: ChangeEvidence
-) -> ChangeEvidence:
-    """Add a note to the evidence if a drained broker may still hold replicas that the principal cannot see."""
-    if change.drained is None:
-        return evidence
-    moved = {topic for topic, _ in change.moves}
-    hidden = await check_hidden_replicas(context.admin, change.drained, moved.__contains__)
-    if hidden is None:
-        return evidence
-    return replace(
-        evidence, is_whole=evidence.is_whole and hidden.is_down, notes=(*evidence.notes, hidden.sentence)
+def _pace_options(change: Reassign) -> tuple[str, ...]:
+    """Return the options for the throttle and the limits that the user specified."""
+    return rollback_options(
+        change.throttle, change.moves_per_broker, change.limit if change.has_limit else 1.0
     )
+
+
+async def _check_drain(context: PlanContext, change: Reassign) -> tuple[str, ...]:
+    """Return a warning if a drain misses hidden topics. Raises RequestError if the change has no moves."""
+    hidden, topics = None, context.snapshot.topics
+    if (broker := change.drained) is not None:
+        if not change.moves and (held := await asyncio.to_thread(replicas_on, broker, topics)):
+            reasons = () if change.placement is None else change.placement.notes
+            text = " ".join(("Nothing was reassigned.", describe_remaining(broker, held), *reasons))
+            raise RequestError(0, "BROKER_NOT_EMPTY", text)
+        hidden = await check_hidden_replicas(context.admin, broker, lambda name: topics.get(name) is not None)
+    if not change.moves:
+        raise _nothing_to_reassign_error(hidden)
+    return () if hidden is None else (hidden.sentence,)
+
+
+async def _tidy_up(
+    context: ApplyContext, change: Reassign, misplaced: MisplacedPartitions
+) -> tuple[str, ...]:
+    """Drop the partitions that did not move from the rollback file, and restore the order of the cancelled ones."""
+    original = change.original
+    if not misplaced or original is None or change.rollback_path is None:
+        return ()
+    if moved := {key: replicas for key, replicas in original.items() if key not in misplaced}:
+        with contextlib.suppress(OSError):  # The file from before the reassignment stays.
+            await asyncio.to_thread(save_rollback_file, change.rollback_path, moved)
+    reordered = [
+        Move(key, original[key], change.moves[key], None)
+        for key, replicas in misplaced.items()
+        if replicas != original[key] and set(replicas or ()) == set(original[key])
+    ]
+    with contextlib.suppress(AdapterError):
+        left = await restore_order(context, reordered)
+        reordered = [move for move in reordered if move.partition in left]
+    return tuple(unordered_notes(reordered))
 
 
 async def _name_log_dirs(context: ApplyContext, change: Reassign) -> None:
@@ -447,9 +479,15 @@ async def _wait_for_completion(
         unknown="It is unknown whether the partitions will be reassigned: no reassignment is in progress.",
         unseen=text,
         is_whole=not removal.is_left,
-        notes=(*removal.notes, *(() if lost else explain_misplaced(incomplete))),
+        notes=(
+            *removal.notes,
+            *(() if lost else explain_misplaced(incomplete)),
+            *await _tidy_up(context, change, incomplete),
+        ),
     )
-    return await _with_hidden_replicas(context, change, evidence)
+    if change.drained is None:
+        return evidence
+    return await require_empty(context, evidence, change.drained, accepted.keys() - incomplete.keys())
 
 
 def _involved_brokers(change: Reassign, current: Mapping[TopicPartition, Replicas]) -> set[int]:
@@ -534,13 +572,31 @@ def _format_failure(key: TopicPartition, result: ChangeResult) -> str:
     return f"{key[0]}-{key[1]}: {result.reason}"
 
 
-def _throttle_warnings(
-    change: Reassign, involved: set[int], throttles: ThrottleStatus | Unknown, busy: frozenset[int]
+async def _check_throttles(
+    context: PlanContext,
+    change: Reassign,
+    current: Mapping[TopicPartition, Replicas],
+    running: Mapping[TopicPartition, Reassignment],
 ) -> Iterator[str]:
+    """Read the existing throttles of the brokers involved, and return the warnings about throttling."""
+    brokers = _involved_brokers(change, current) & context.identity.brokers.keys()
+    existing = await ExistingRates.read(context.admin, brokers)
+    may_remove = change.throttle is not None and change.moves_per_broker is None
+    busy = await brokers_of_throttled_moves(context.admin, running if may_remove else {})
+    return _throttle_warnings(change, existing, busy)
+
+
+def _throttle_warnings(change: Reassign, existing: ExistingRates, busy: frozenset[int]) -> Iterator[str]:
     """Yield warnings about a very low rate, existing throttles and the removal of the throttle.
 
     `busy` holds the brokers with a running reassignment, whose existing throttle ends with that reassignment.
     """
+    for rate, brokers in group_by_rate(existing.throttled).items():
+        named = brokers_with_verb(brokers).capitalize()
+        if change.throttle is None:
+            yield f"{named} throttled to {rate}, which applies only to topics that list throttled replicas."
+        else:
+            yield f"{named} already throttled to {rate}. This throttle replaces the existing one."
     if change.throttle is None:
         return
     if change.throttle < _LOW_THROTTLE:
@@ -549,19 +605,15 @@ def _throttle_warnings(
             f"At {format_count(change.throttle, 'byte')} per second, copying 1 GB takes {hours:,} hours. For 20 MB per "
             "second, use 20M."
         )
-    brokers = {} if throttles is UNKNOWN else throttles.brokers
-    if throttles is UNKNOWN:
+    if existing.unread:
         yield (
             "It is unknown whether these brokers are already throttled. If so, this throttle replaces the "
             "existing one."
         )
-    replaced = sorted(involved & brokers.keys())
-    if replaced:
-        yield f"{brokers_with_verb(replaced).capitalize()} already throttled. This throttle replaces the existing one."
     if not change.waits:
         return
-    to_restore = [broker for broker in replaced if broker not in busy]
-    unknown_rate = [broker for broker in to_restore if brokers[broker] is None]
+    to_restore = [broker for broker in existing.throttled if broker not in busy]
+    unknown_rate = [broker for broker in to_restore if None in existing.throttled[broker].values()]
     if unknown_rate:
         named = brokers_with_verb(unknown_rate).capitalize()
         yield f"{named} throttled to an unknown rate, which cannot be restored afterwards."

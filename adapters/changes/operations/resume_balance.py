@@ -15,6 +15,7 @@ from ktui.adapters.changes.reassignments.balance_operation import (
     UNTHROTTLED_PERMISSIONS,
     BalanceOperation,
     audit_parameters,
+    check_existing_rates,
     describe_work,
     moved_topics,
     pace_facts,
@@ -37,6 +38,8 @@ class ResumeBalance(Change):
     requested: RequestedSettings = field(default_factory=RequestedSettings)
     journal: MoveJournal | None = None
     """The unfinished run, once it has been read."""
+    expected_throttle: int | None = None
+    """The lowest rate at which moves will run, given the brokers' existing throttles. Set during planning."""
 
     @property
     def moves(self) -> tuple[Move, ...]:
@@ -57,7 +60,10 @@ class ResumeBalanceOperation(BalanceOperation[ResumeBalance]):
     change = ResumeBalance
     uses = (DocumentedChange("resume a balance", "partition balance --resume", *BALANCE_PERMISSIONS),)
     done = "balanced"
-    fields = PACE_FIELDS
+    fields = tuple(
+        replace(one, hint="bytes/s per broker; empty: unchanged") if one.name == "throttle" else one
+        for one in PACE_FIELDS
+    )
     intro = "To cancel the balance instead, close this form and run :cancel-balance."
 
     def build_change(self, values: Values) -> ResumeBalance:
@@ -85,13 +91,14 @@ class ResumeBalanceOperation(BalanceOperation[ResumeBalance]):
 
     async def plan(self, context: PlanContext, change: ResumeBalance) -> PlanDraft:
         journal = change.journal or await require_journal(context)
-        change = replace(change, journal=journal)
+        pace, existing = await check_existing_rates(context, journal, change.requested.over(journal.settings))
+        change = replace(change, journal=journal, expected_throttle=pace.throttle)
         return PlanDraft(
             change,
             request=f"AlterPartitionReassignments: {describe_work(change.moves)}",
             undo=UNDO,
-            facts=tuple(_facts(journal, change.settings)),
-            warnings=tuple(pace_warnings(change.settings)),
+            facts=tuple(_facts(journal, pace)),
+            warnings=(*existing, *pace_warnings(change.settings)),
         )
 
     def parameters(self, plan: ChangePlan, change: ResumeBalance) -> Mapping[str, object]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.change import (
@@ -21,6 +22,7 @@ from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, M
 from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
 from ktui.adapters.changes.reassignments.batched.meter import format_estimate
 from ktui.adapters.changes.reassignments.batched.outcome import interruption_text
+from ktui.adapters.changes.reassignments.broker_rates import ExistingRates, format_rate, lowest_rate
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import NothingToDoError
@@ -69,7 +71,8 @@ async def require_journal(context: PlanContext) -> MoveJournal:
     if journal is None:
         raise NothingToDoError(
             f"No unfinished balance of this cluster is saved in {context.state_folder}. A balance can only be "
-            "resumed or cancelled by the user who started it, on the same machine."
+            "resumed or cancelled by the user who started it, on the same machine. To stop someone else's, run: "
+            "ktui partition cancel --all"
         )
     return journal
 
@@ -107,18 +110,39 @@ def estimate_seconds(moves: Sequence[Move], throttle: int | None) -> float | Non
     return max((*received.values(), *sent.values()), default=0) / throttle
 
 
+async def check_existing_rates(
+    context: PlanContext, journal: MoveJournal, settings: BatchSettings
+) -> tuple[BatchSettings, tuple[str, ...]]:
+    """Return the settings with the lowest rate at which moves will run, and warnings about others' throttles."""
+    if settings.throttle is None or journal.is_abandoned:
+        return settings, ()
+    involved = {broker for move in journal.remaining if move.added for broker in (*move.before, *move.added)}
+    found = await ExistingRates.read(context.admin, involved & context.identity.brokers.keys())
+    others = {
+        broker: rates
+        for broker, rates in found.throttled.items()
+        if broker not in journal.earlier_rates
+        or not {None, str(journal.settings.throttle)}.issuperset(rates.values())
+    }
+    warnings = replace(found, throttled=others).warnings(
+        settings.throttle, keeps_lower=settings.keeps_lower_rates
+    )
+    kept = others.values() if settings.keeps_lower_rates else ()
+    return replace(settings, throttle=lowest_rate(kept, settings.throttle)), tuple(warnings)
+
+
 def pace_facts(moves: Sequence[Move], settings: BatchSettings) -> Iterator[str]:
     """Yield the estimated duration and the throttle that it rests on."""
     seconds = estimate_seconds(moves, settings.throttle)
     if settings.throttle is not None and seconds is not None:
         duration = format_estimate(seconds)
-        yield f"Takes about {duration} at {_format_rate(settings.throttle)} per broker, longer if producers are busy."
+        yield f"Takes about {duration} at {format_rate(settings.throttle)} per broker, longer if producers are busy."
 
 
 def pace_warnings(settings: BatchSettings) -> Iterator[str]:
     """Yield a warning about a throttle that seems to lack its unit."""
     if settings.throttle is not None and settings.throttle < _LOW_THROTTLE:
-        yield f"The throttle is only {_format_rate(settings.throttle)}. For 20 MB per second, use 20M."
+        yield f"The throttle is only {format_rate(settings.throttle)}. For 20 MB per second, use 20M."
 
 
 def audit_parameters(journal: MoveJournal, moves: Sequence[Move]) -> dict[str, object]:
@@ -132,8 +156,3 @@ def audit_parameters(journal: MoveJournal, moves: Sequence[Move]) -> dict[str, o
         "topic_count": len(topics),
         "rollback_file": str(journal.rollback_path),
     }
-
-
-def _format_rate(bytes_per_s: int) -> str:
-    """Format a throttle in the decimal units in which it is typed."""
-    return f"{bytes_per_s / 1e6:,.6g} MB/s" if bytes_per_s >= _LOW_THROTTLE else f"{bytes_per_s:,} bytes/s"

@@ -18,18 +18,19 @@ from ktui.frozen import frozen
 
 DEFAULT_THROTTLE: Final = 50_000_000
 """The bytes per second per broker. That leaves over half of a 1 Gbit/s link or a basic cloud volume to clients."""
-DEFAULT_SETTINGS: Final = BatchSettings(DEFAULT_THROTTLE)
+DEFAULT_SETTINGS: Final = BatchSettings(DEFAULT_THROTTLE, keeps_lower_rates=True)
 
 
 def settings_texts(settings: BatchSettings) -> dict[str, str]:
-    """Return the settings as a user would type them, by field name."""
+    """Return the settings as a user would type them, by field name. A throttle that was not specified is omitted."""
     texts = {"limit": f"{100 * settings.limit:g}", "moves_per_broker": str(settings.moves_per_broker)}
-    if (rate := settings.throttle) is not None:
+    if (rate := settings.throttle) is not None and not settings.keeps_lower_rates:
         texts["throttle"] = str(rate) if rate % 1_000_000 else f"{rate // 1_000_000}M"
     return texts
 
 
 DEFAULT_TEXTS: Final = settings_texts(DEFAULT_SETTINGS)
+_DEFAULT_RATE: Final = settings_texts(BatchSettings(DEFAULT_THROTTLE))["throttle"]
 
 
 GOAL_FIELDS: Final = (
@@ -42,8 +43,10 @@ PACE_FIELDS: Final = (
     Field("limit", "Limit", f"Never fill a disk above this usage.  [default: {DEFAULT_TEXTS['limit']}]",
           option="--limit", metavar="PERCENT", read=parse_percent, hint="% that no move may fill a disk above"),
     Field("throttle", "Throttle",
-          f"Limit replication to this many bytes per second per broker.  [default: {DEFAULT_TEXTS['throttle']}]",
-          option="--throttle", metavar="BYTES", read=parse_byte_rate, hint="bytes/s per broker"),
+          f"Limit replication to this many bytes per second per broker.  "
+          f"[default: {_DEFAULT_RATE}, or a broker's existing rate if that is lower]",
+          option="--throttle", metavar="BYTES", read=parse_byte_rate,
+          hint=f"bytes/s per broker; empty: at most {_DEFAULT_RATE}"),
     Field("moves_per_broker", "Max moves",
           f"Run at most N moves at once to or from each broker.  [default: {DEFAULT_TEXTS['moves_per_broker']}]",
           option="--max-moves", metavar="N", read=parse_positive_number, hint="at once, to or from each broker"),
@@ -70,6 +73,7 @@ class RequestedSettings:
             throttle=self.throttle or settings.throttle,
             limit=self.limit or settings.limit,
             moves_per_broker=self.moves_per_broker or settings.moves_per_broker,
+            keeps_lower_rates=self.throttle is None,
         )
 
 

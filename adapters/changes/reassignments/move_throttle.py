@@ -8,6 +8,11 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.changes.reassignments.broker_rates import (
+    CHANGED_BY_OTHERS,
+    changed_by_others,
+    unrestored_notes,
+)
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
@@ -23,6 +28,7 @@ from ktui.adapters.changes.reassignments.throttled_replicas import (
     add_entries,
     entries_to_keep,
     remove_entries,
+    split_entries,
 )
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
@@ -70,7 +76,11 @@ class ReassignmentThrottle:
         self._before: dict[int, ThrottleConfigs] = {}
         """Each broker's own throttle rates before the reassignment."""
         self._busy: frozenset[int] = frozenset()
-        """The brokers that were already part of another reassignment, which owns any throttle found there."""
+        """The brokers of other reassignments that set their own throttle, and so own the rates found there."""
+        self._found_running: frozenset[TopicPartition] = frozenset()
+        self._written: Mapping[str, tuple[str, ...]] = {}
+        self._changed: set[int] = set()
+        """The brokers whose rates someone else has changed during the reassignment."""
         self._began_at = time.monotonic()
         self._added: dict[str, Mapping[str, frozenset[str]]] = {}
         """The throttled-replica entries to remove afterwards, by topic and config."""
@@ -82,7 +92,8 @@ class ReassignmentThrottle:
         """
         # If the running reassignments are unknown, all previous rates are restored at the end.
         running = unknown_to_none(await best_effort(fetch_reassignments(self._admin, self._timeout_s))) or {}
-        self._busy = involved_brokers(running.values())
+        self._found_running, self._written = frozenset(running), dict.fromkeys(RATE_CONFIGS, (str(rate),))
+        self._busy = await brokers_of_throttled_moves(self._admin, running)
         involved = {broker for key, new in self._moves.items() for broker in (*self._now[key], *new)}
         up = (await self._admin.identity()).brokers
         for broker in sorted(involved & up.keys()):
@@ -106,7 +117,8 @@ class ReassignmentThrottle:
         Two reassignments that start together each find the other's throttle before they can see what it is for.
         """
         if time.monotonic() < self._began_at + CONCURRENT_START_S:
-            self._busy |= involved_brokers(move for key, move in running.items() if key not in self._moves)
+            started = running.keys() - self._moves.keys() - self._found_running
+            self._busy |= involved_brokers(running[key] for key in started)
 
     async def remove(self) -> ThrottleRemoval:
         """Remove the throttle and restore the previous rates.
@@ -133,7 +145,9 @@ class ReassignmentThrottle:
             for resource in failed
         ]
         done = {broker: rates for broker, rates in self._before.items() if f"broker {broker}" not in brokers}
-        return ThrottleRemoval((*left, *removal_notes(done, self._busy, others)), is_left=bool(failed))
+        changed = {broker: done.pop(broker) for broker in self._changed & done.keys()}
+        notes = (*removal_notes(done, self._busy, others), *unrestored_notes(changed, CHANGED_BY_OTHERS))
+        return ThrottleRemoval((*left, *notes), is_left=bool(failed))
 
     async def _remove_replica_entries(self) -> dict[str, AdapterError]:
         """Remove this reassignment's entries from the topics' throttled replicas, and return the errors by topic."""
@@ -162,7 +176,11 @@ class ReassignmentThrottle:
             if rates is None:
                 continue
             try:
-                await self._alter_configs(ConfigOwner.broker(broker), rates)
+                found = await fetch_throttle_rates(self._admin, broker)
+                if changed := changed_by_others(found, before, self._written):
+                    self._changed.add(broker)
+                own = {key: rate for key, rate in rates.items() if key not in changed}
+                await self._alter_configs(ConfigOwner.broker(broker), own)
             except AdapterError as error:
                 failed[f"broker {broker}"] = error
         return failed
@@ -176,6 +194,23 @@ class ReassignmentThrottle:
 def involved_brokers(moves: Iterable[Reassignment]) -> frozenset[int]:
     """Return all brokers that hold a replica in these reassignments."""
     return frozenset(broker for move in moves for broker in move.replicas)
+
+
+async def brokers_of_throttled_moves(
+    admin: AdminClient, running: Mapping[TopicPartition, Reassignment]
+) -> frozenset[int]:
+    """Return the brokers of the reassignments whose partitions are listed individually as throttled replicas.
+
+    A tool has throttled those for their duration. Any other rate is assumed to be permanent.
+    """
+    lists = await best_effort(fetch_throttled_replicas(admin, sorted({topic for topic, _ in running})))
+    listed = {
+        (topic, entry.partition(":")[0])
+        for topic, values in (unknown_to_none(lists) or {}).items()
+        for value in values.values()
+        for entry in split_entries(value)
+    }
+    return involved_brokers(move for (topic, index), move in running.items() if (topic, str(index)) in listed)
 
 
 def rates_to_restore(before: ThrottleConfigs, *, was_busy: bool, is_busy: bool) -> ThrottleConfigs | None:
@@ -202,6 +237,10 @@ def removal_notes(
             f"The throttle remains on broker {ids}, where other reassignments are in progress. When they "
             f"finish, run: {CLEAR_THROTTLE_COMMAND}"
         )
+    ended = {broker: rates for broker, rates in before.items() if rates and broker in busy - others}
+    yield from unrestored_notes(
+        ended, "no longer throttled, because the other throttled reassignment has ended too"
+    )
     previously_throttled = [
         broker for broker, rates in before.items() if rates and broker not in busy | others
     ]

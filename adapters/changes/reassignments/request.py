@@ -57,8 +57,8 @@ REASSIGN_FIELDS: Final = (
           "Limit replication to this many bytes per second per broker, e.g. 20M.", option="--throttle",
           metavar="BYTES", read=parse_byte_rate, hint="bytes/s per broker, e.g. 20M; empty: no throttle"),
     Field("limit", "Disk limit",
-          f"With --from-broker or --replication-factor, never fill a disk above this usage.  "
-          f"[default: {100 * DEFAULT_LIMIT:g}]", option="--limit", metavar="PERCENT", read=parse_percent,
+          f"Never fill a disk above this usage.  [default: {100 * DEFAULT_LIMIT:g}, or 100 if you choose the brokers]",
+          option="--limit", metavar="PERCENT", read=parse_percent,
           hint=f"% that no disk may be filled above; empty: {100 * DEFAULT_LIMIT:g}",
           when=("how", frozenset({_FACTOR_LABEL, DRAIN_BROKER_LABEL}))),
     Field("moves_per_broker", "Max moves",
@@ -81,6 +81,8 @@ class ReassignmentRequest:
     file: str | None = None
     limit: float = DEFAULT_LIMIT
     """The fraction of its disks that the planner may not fill a broker above."""
+    has_limit: bool = False
+    """Whether the user specified the limit, which then also applies to explicit assignments."""
 
     @property
     def drained_broker(self) -> int | None:

@@ -37,3 +37,15 @@ def save_rollback_file(path: Path, assignments: Mapping[TopicPartition, Replicas
     """Save the assignments from before a reassignment. This blocks, and raises OSError on failure."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     write_atomically(path, format_reassignment_file(assignments).encode(), mode=0o600)
+
+
+def rollback_options(throttle: int | None, moves_per_broker: int | None, limit: float) -> tuple[str, ...]:
+    """Return the options of `ktui partition reassign` that give a rollback the safeguards of the reassignment."""
+    values = {
+        "--throttle": throttle,
+        "--max-moves": moves_per_broker,
+        "--limit": f"{100 * limit:g}" if limit < 1 else None,
+    }
+    return tuple(
+        word for option, value in values.items() if value is not None for word in (option, str(value))
+    )

@@ -49,6 +49,8 @@ class LogDirs:
     answer_bytes: int = 0
     future_bytes: Mapping[str, Mapping[int, int]] = field(default_factory=dict)
     """The bytes that the future replicas have copied so far, by topic and partition index."""
+    occupied_paths: frozenset[str] = field(default=frozenset(), compare=False)
+    """The directories that hold at least one of the requested replicas."""
 
 
 async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] | None = None) -> LogDirs:
@@ -76,35 +78,41 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
         directories: list[LogDirUsage] = []
         sizes: ReplicaSizes = {}
         future: ReplicaSizes = {}
+        occupied: set[str] = set()
         for _ in range(wire.array_length(item_bytes=4)):
-            directory = yield from _read_directory(wire, version, sizes, future, pace)
+            directory, is_occupied = yield from _read_directory(wire, version, sizes, future, pace)
             directories.append(directory)
+            if is_occupied:
+                occupied.add(directory.path)
         wire.tags()
         wire.end_response()
     raise_for_code(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
     if not directories:
         # A broker always has a directory. Before version 3, an empty list means a missing permission.
         raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
-    return LogDirs(tuple(directories), sizes, len(data), future)
+    return LogDirs(tuple(directories), sizes, len(data), future, frozenset(occupied))
 
 
 def _read_directory(
     wire: WireReader, version: int, sizes: ReplicaSizes, future: ReplicaSizes, pace: StepTimer
-) -> Steps[LogDirUsage]:
-    """Incrementally read one log directory, and add its replicas to `sizes` or `future`."""
+) -> Steps[tuple[LogDirUsage, bool]]:
+    """Incrementally read a log directory's replicas into `sizes` or `future`. Return it, and whether it has any."""
     code = wire.int16()
     path = wire.string()
     remaining = wire.array_length(item_bytes=3)
+    is_occupied = False
     while remaining:
         if pace.is_over():
             yield
             pace.restart()
         if count := _read_single_replicas(wire, min(remaining, _TOPICS_PER_STEP), sizes):
             remaining -= count
+            is_occupied = True
             continue
         remaining -= 1
         topic = wire.string()
         rows = _read_replicas(wire)
+        is_occupied = is_occupied or bool(rows)
         replicas = {row[0]: row[1] for row in rows if not row[3]}
         if replicas:
             sizes.setdefault(topic, {}).update(replicas)
@@ -116,7 +124,7 @@ def _read_directory(
         total, usable = wire.int64(), wire.int64()
     is_cordoned = version >= _FIRST_WITH_CORDON and wire.boolean()
     wire.tags()
-    return LogDirUsage(
+    usage = LogDirUsage(
         path,
         describe_error_code(code) if code else None,
         total
@@ -125,6 +133,7 @@ def _read_directory(
         usable if usable >= 0 else None,
         is_cordoned,
     )
+    return usage, is_occupied
 
 
 def _read_single_replicas(wire: WireReader, limit: int, sizes: ReplicaSizes) -> int:

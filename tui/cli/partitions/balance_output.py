@@ -42,7 +42,7 @@ def plan_document(change: BalanceDisks | ResumeBalance | CancelBalance) -> dict[
     throttle = (
         None if isinstance(change, CancelBalance) or change.journal is None else change.settings.throttle
     )
-    seconds = estimate_seconds(moves, throttle)
+    seconds = estimate_seconds(moves, None if isinstance(change, CancelBalance) else change.expected_throttle)
     return {
         "brokers": [] if placement is None else [*map(_broker_document, placement.brokers)],
         "moved_bytes": copied_bytes(moves),

@@ -129,6 +129,8 @@ async def reassign(
             placement=placement,
             moves_per_broker=moves_per_broker,
             limit=wanted.limit,
+            has_limit=wanted.has_limit,
+            from_broker=wanted.from_broker,
             ignores_min_isr=ignores_min_isr,
         )
         try:

@@ -9,7 +9,11 @@ from typing import TYPE_CHECKING
 from ktui.adapters.changes.operations.balance import BalanceDisksOperation
 from ktui.adapters.changes.operations.cancel_balance import CancelBalance
 from ktui.adapters.changes.operations.resume_balance import ResumeBalanceOperation
-from ktui.adapters.changes.reassignments.balance_request import DEFAULT_TEXTS, settings_texts
+from ktui.adapters.changes.reassignments.balance_request import (
+    DEFAULT_TEXTS,
+    RequestedSettings,
+    settings_texts,
+)
 from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
 from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
 from ktui.adapters.problems.model import ProblemKind
@@ -74,7 +78,7 @@ async def _offer_resume(app: DialogHost, journal: MoveJournal) -> None:
         ResumeBalanceOperation(),
         {},
         f"Resume the unfinished balance: {left}",
-        offered=settings_texts(journal.settings),
+        offered=settings_texts(RequestedSettings().over(journal.settings)),
         make_dialog=_dialog_factory(app),
     )
 

@@ -115,6 +115,8 @@ async def _resolve(app: DialogHost, request: Reassign) -> Change:
         placement=placement,
         moves_per_broker=request.moves_per_broker,
         limit=request.wanted.limit,
+        has_limit=request.wanted.has_limit,
+        from_broker=request.wanted.from_broker,
     )
 
 

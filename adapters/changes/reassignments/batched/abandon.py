@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView, read_topics, read_view
+from ktui.adapters.changes.reassignments.batched.ending import with_rollback
 from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, MoveJournal, MoveState
 from ktui.adapters.changes.reassignments.batched.journal_file import (
     JournalFile,
@@ -16,12 +17,14 @@ from ktui.adapters.changes.reassignments.batched.journal_file import (
     open_journal,
     stop_request,
 )
-from ktui.adapters.changes.reassignments.batched.outcome import throttle_obstacle
+from ktui.adapters.changes.reassignments.batched.outcome import order_notes, throttle_obstacle
+from ktui.adapters.changes.reassignments.batched.replica_order import restore_order
 from ktui.adapters.changes.reassignments.batched.requests import send_reassignments
 from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
 from ktui.adapters.changes.reassignments.batched.verdicts import (
     find_partition,
     has_caught_up,
+    is_same_topic,
     name_partitions,
 )
 from ktui.adapters.changes.topic_checks import format_count
@@ -69,8 +72,10 @@ async def abandon_locked(context: ApplyContext, file: JournalFile) -> ChangeEvid
                 await throttles.remove(view)
                 obstacle = throttle_obstacle(journal, view) or "the cluster still reports the throttle"
             if not journal.in_flight and not journal.has_throttles:
+                evidence = _abandoned_evidence(journal, throttles.notes)
+                evidence = await with_rollback(context, journal, throttles.rates, evidence)
                 await file.delete()
-                return _abandoned_evidence(journal, throttles.notes)
+                return evidence
         except AdapterError as error:
             obstacle = str(error).rstrip(".")
         if not await context.patience.pause(deadline):
@@ -82,6 +87,14 @@ async def _cancel(context: ApplyContext, file: JournalFile, view: ClusterView, m
     journal = file.journal
     in_flight = [move for move in moves if move.partition in journal.in_flight]
     topics = await read_topics(context.admin, in_flight)
+    ended = [
+        move
+        for move in in_flight
+        if move.partition not in view.running and is_same_topic(topics, move, journal.baseline)
+    ]
+    if ended:
+        journal.unordered |= await restore_order(context, ended)
+        topics = await read_topics(context.admin, in_flight)
     for move in in_flight:
         if not view.is_running(move):
             partition = find_partition(topics, move)
@@ -103,7 +116,7 @@ def _abandoned_evidence(journal: MoveJournal, throttle_notes: tuple[str, ...]) -
         None,
         True,
         done=f"Cancelled the reassignment after {count}.",
-        notes=throttle_notes,
+        notes=(*order_notes(journal), *throttle_notes),
         rollback_path=journal.rollback_path if journal.done else None,
     )
 

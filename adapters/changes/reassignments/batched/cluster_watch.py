@@ -104,14 +104,17 @@ class ReplicationWatch:
         now = time.monotonic()
         self._due_at = now + min(_REST_FACTOR * (now - began_at), _MAX_REST_S)
 
-    def under_replicated(self, view: ClusterView) -> frozenset[TopicPartition]:
-        """Return the partitions that lack an in-sync replica. One that a reassignment is adding does not count."""
+    def under_replicated(self, view: ClusterView, drained: int | None = None) -> frozenset[TopicPartition]:
+        """Return the partitions that lack an in-sync replica.
+
+        One that a reassignment is adding does not count, and neither does one on the `drained` broker.
+        """
         running = {**view.running, **self._running}
         return frozenset(
             (topic, index)
             for topic, rows in self._lagging.items()
             for index, lagging in rows.items()
-            if (found := running.get((topic, index))) is None or not set(lagging) <= set(found.adding)
+            if set(lagging) - {drained, *(found.adding if (found := running.get((topic, index))) else ())}
         )
 
     def _examine(self, topics: Collection[TopicState]) -> Steps[None]:

@@ -5,14 +5,21 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Iterable, Mapping
 from functools import partial
+from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
-from ktui.adapters.common.errors import AdapterError, NotSupportedError
-from ktui.adapters.placement.disk_room import DiskRoom, open_directories
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.model import LogDirUsage
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.placement.disk_room import DiskRoom, bytes_at, open_directories
 from ktui.adapters.placement.model import Move
 from ktui.frozen import frozen
+
+_RESERVE_SHARE: Final = 0.02
+_MAX_RESERVE_BYTES: Final = 5 * 2**30
+"""The free space at which moves are cancelled under any limit. It has to last from one reading to the next."""
 
 
 @frozen
@@ -98,3 +105,44 @@ class RoomCheck:
         """Return the current size, or else the planned one. Without either, only a full disk is refused."""
         size = self._disks.size_of(move)
         return (move.size or 0) if size is None else size
+
+
+def require_room(disks: DiskReadings, moves: Iterable[Move], limit: float) -> None:
+    """Raise AdapterError if a destination cannot be read, or if the moves together would take it above the limit."""
+    room = RoomCheck(disks, (), limit)
+    for move in moves:
+        disks.require(move.added)
+        if reason := room.objection(move):
+            topic, index = move.partition
+            text = f"Cannot move {topic}-{index}: {reason}. Choose another broker, or a higher --limit."
+            raise RequestError(0, "NO_ROOM", text)
+        room.reserve(move)
+
+
+async def find_overfilling(
+    admin: AdminClient, disks: DiskReadings, moves: Iterable[Move], limit: float
+) -> dict[TopicPartition, str]:
+    """Return a clause for each running move that writes to a disk which is above the limit or nearly full."""
+    found: dict[TopicPartition, str] = {}
+    for move in moves:
+        for broker in disks.brokers.keys() & move.added:
+            directories = disks.brokers[broker].directories
+            full = {one.path: state for one in directories if (state := _fullness(one, limit))}
+            if full and len(full) < len(directories):
+                # Only a request for this one replica shows which directory it is in.
+                alone = (await read_disks(admin, (move,), (broker,))).brokers.get(broker)
+                full = {path: state for path, state in full.items() if alone and path in alone.occupied_paths}
+            for path, state in full.items():
+                disk = "the disk" if len(directories) == 1 else f"log directory {path}"
+                found[move.partition] = f"{disk} of broker {broker} {state}"
+    return found
+
+
+def _fullness(directory: LogDirUsage, limit: float) -> str | None:
+    """Return why a directory must receive no more, or None if it has room or does not report its size."""
+    total, usable = directory.total_bytes, directory.usable_bytes
+    if not total or usable is None:
+        return None
+    if total - usable > bytes_at(limit, total):
+        return f"passed the limit of {100 * limit:g}%"
+    return "was nearly full" if usable < min(_RESERVE_SHARE * total, _MAX_RESERVE_BYTES) else None

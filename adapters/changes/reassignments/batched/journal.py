@@ -37,6 +37,8 @@ class BatchSettings:
     """The fraction of a destination's disks that no move may take it above."""
     moves_per_broker: int = DEFAULT_MOVES_PER_BROKER
     """The number of incoming moves, and of outgoing moves, that a broker may have at once."""
+    keeps_lower_rates: bool = field(default=False, compare=False)
+    """Whether a broker keeps a rate below `throttle`, because this command did not specify one. It is not stored."""
 
 
 class MoveState(StrEnum):
@@ -56,7 +58,9 @@ class EarlierRates:
 
     rates: ThrottleConfigs
     was_busy: bool
-    """Whether the broker was part of another reassignment, which owns any rates found there."""
+    """Whether the broker was part of another reassignment."""
+    written: Mapping[str, tuple[str, ...]] | None = None
+    """The values that the run may have set, by config. None in older journals, where any value counts as the run's."""
 
 
 @dataclass
@@ -93,6 +97,12 @@ class MoveJournal:
     """The brokers that may have the run's throttle rate."""
     added_entries: dict[str, dict[str, set[str]]] = field(default_factory=dict)
     """The throttled-replica entries that the run may have added, by topic and config."""
+    drained_broker: int | None = None
+    """The broker that the run moves replicas off. Its failure does not pause the run."""
+    is_full_drain: bool = False
+    """Whether the run succeeds only if that broker ends up with no replicas."""
+    unordered: set[TopicPartition] = field(default_factory=set)
+    """The partitions whose replica order a cancellation has changed, and that could not be put back."""
 
     @staticmethod
     def create(
@@ -129,6 +139,7 @@ class MoveJournal:
         self.in_flight.pop(partition, None)
         if state is MoveState.DONE:
             self.done.add(partition)
+            self.unordered.discard(partition)
         elif state is MoveState.SKIPPED:
             self.skipped[partition] = reason
         elif state is not MoveState.PENDING:

@@ -152,6 +152,8 @@ def _load(journal: MoveJournal) -> JournalFile:
             journal.settings,
             journal.rollback_path,
             is_new=True,
+            drained_broker=journal.drained_broker,
+            is_full_drain=journal.is_full_drain,
         )
     )
 

@@ -53,8 +53,11 @@ def encode_journal(journal: MoveJournal, encoded_moves: str) -> bytes:
         "limit": settings.limit,
         "moves_per_broker": settings.moves_per_broker,
         "abandoned": journal.is_abandoned,
+        "drained_broker": journal.drained_broker,
+        "full_drain": journal.is_full_drain,
+        "unordered": list(journal.unordered),
         "earlier_rates": {
-            broker: {"rates": dict(earlier.rates), "was_busy": earlier.was_busy}
+            broker: {"rates": dict(earlier.rates), "was_busy": earlier.was_busy, "written": earlier.written}
             for broker, earlier in journal.earlier_rates.items()
         },
         "added_entries": {
@@ -95,6 +98,7 @@ def decode_journal(data: bytes, path: Path) -> MoveJournal:
 
 def _parse_journal(document: Mapping[str, Any], path: Path) -> MoveJournal:
     """Build a journal from its JSON document, checking every value that could reach the cluster."""
+    drained = document.get("drained_broker")
     journal = MoveJournal(
         path,
         _typed(document["cluster_id"], str),
@@ -112,6 +116,9 @@ def _parse_journal(document: Mapping[str, Any], path: Path) -> MoveJournal:
             int(broker): _parse_rates(entry) for broker, entry in document["earlier_rates"].items()
         },
         added_entries={topic: _parse_entries(lists) for topic, lists in document["added_entries"].items()},
+        drained_broker=None if drained is None else _typed(drained, int),
+        is_full_drain=_typed(document.get("full_drain", False), bool),
+        unordered=set(map(_partition, document.get("unordered", ()))),
     )
     planned = {move.partition for move in journal.moves}
     advanced = [*journal.in_flight, *journal.done, *journal.skipped]
@@ -151,7 +158,12 @@ def _parse_baseline(entry: Mapping[str, Any]) -> Baseline:
 def _parse_rates(entry: Mapping[str, Any]) -> EarlierRates:
     rates = {key: None if rate is None else _typed(rate, str) for key, rate in entry["rates"].items()}
     _require(rates.keys() <= set(RATE_CONFIGS))
-    return EarlierRates(rates, _typed(entry["was_busy"], bool))
+    if (written := entry.get("written")) is not None:
+        _require(written.keys() <= set(RATE_CONFIGS))
+        written = {
+            key: tuple(_typed(rate, str) for rate in _typed(own, list)) for key, own in written.items()
+        }
+    return EarlierRates(rates, _typed(entry["was_busy"], bool), written)
 
 
 def _parse_entries(lists: Mapping[str, Any]) -> dict[str, set[str]]:

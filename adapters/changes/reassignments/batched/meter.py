@@ -37,6 +37,15 @@ class _Sample(NamedTuple):
     copies: Mapping[TopicPartition, _Copy]
 
 
+class _Stall(NamedTuple):
+    """The moves to or from a broker, with the bytes per second that they lose, that are written and that they need."""
+
+    route: str
+    lost: int
+    written: int
+    needed: int
+
+
 class ProgressMeter:
     """The progress of a run in bytes. A move counts with its planned size until it has been measured."""
 
@@ -52,6 +61,8 @@ class ProgressMeter:
         self._done = sum(self._bytes[key] or 0 for key in journal.done)
         self._copies: dict[TopicPartition, _Copy] = {}
         self._samples: deque[_Sample] = deque()
+        self.leaders: Mapping[TopicPartition, int] = {}
+        """The current leaders of the moves in flight. The preferred leader is assumed for any other."""
 
     def end(self, move: Move, *, is_done: bool) -> None:
         """Account for a move that has completed or was skipped."""
@@ -61,6 +72,11 @@ class ProgressMeter:
             return
         self._resize(move.partition, 0)
         self.restart()
+
+    def discard(self, move: Move) -> None:
+        """Account for a move that has to start again from nothing."""
+        if self._copies.pop(move.partition, None) is not None:
+            self.restart()
 
     def mark_copied(self, move: Move) -> None:
         """Account for a move that is no longer measured, because its new replicas are in sync."""
@@ -118,46 +134,52 @@ class ProgressMeter:
         return f"{rate}, about {format_estimate(last.missing * span_s / gained)} left"
 
     def stall_warning(self) -> str | None:
-        """Return a warning if the moves to some broker are not catching up, and the throttle explains that."""
-        throttle = self._journal.settings.throttle
-        if throttle is None or not self._samples:
+        """Return a warning if the moves to or from some broker are not catching up with the producers."""
+        if not self._samples:
             return None
         last = self._samples[-1]
         # The longest span is the best evidence, because a short one may fall between two bursts.
         first = next((one for one in self._samples if not one.copies.keys().isdisjoint(last.copies)), last)
         if last.at - first.at < _MIN_STALL_S:
             return None
-        for broker, written, needed in self._stalled_brokers(
-            first, last, first.copies.keys() & last.copies.keys()
-        ):
-            if needed >= throttle:
+        stalls = self._stalls(first, last, first.copies.keys() & last.copies.keys())
+        throttle = self._journal.settings.throttle
+        worst = max(stalls, key=lambda stall: stall.needed, default=None)
+        if worst is not None and throttle is not None and worst.needed >= throttle:
+            return (
+                f"The throttle is too low for the moves {worst.route} ever to finish: producers write "
+                f"{format_size(worst.written)}/s to those partitions. Stop ktui and run {RESUME_COMMAND} with a "
+                f"--throttle well above {math.ceil(worst.needed / 1_000):d}k."
+            )
+        for stall in stalls:
+            if stall.lost > 0 and stall.written > 0:
                 return (
-                    f"The throttle is too low for the moves to broker {broker} ever to finish: producers write "
-                    f"{format_size(written)}/s to those partitions. Stop ktui and run {RESUME_COMMAND} with a "
-                    f"--throttle well above {math.ceil(needed / 1_000):d}k."
+                    f"The backlog of the moves {stall.route} is growing by {format_size(stall.lost)}/s: producers "
+                    f"write {format_size(stall.written)}/s to those partitions. Check the brokers' throttle rates, "
+                    "network and disks, or resume with a lower --max-moves."
                 )
         return None
 
-    def _stalled_brokers(
-        self, first: _Sample, last: _Sample, keys: Collection[TopicPartition]
-    ) -> list[tuple[int, int, int]]:
-        """Return each destination that has not gained on its leaders, with the bytes per second written and needed.
+    def _stalls(self, first: _Sample, last: _Sample, keys: Collection[TopicPartition]) -> list[_Stall]:
+        """Return the destinations, and then the leaders, whose moves have not gained on the producers.
 
-        A leader counts what it sends to its in-sync followers against the throttle too.
+        A leader shares its throttle among all its destinations, and counts its in-sync followers against it too.
         """
-        gained, written, needed = Counter[int](), Counter[int](), Counter[int]()
+        lost, written, needed = Counter[str](), Counter[str](), Counter[str]()
         for key in keys:
             move, before, after = self._moves[key], first.copies[key], last.copies[key]
-            growth = after.size - before.size
-            for broker in move.added:
-                gained[broker] += (after.copied - before.copied) // len(move.added) - growth
-                written[broker] += growth
-                needed[broker] += growth * (len(move.before) - 1 + len(move.added))
+            if not move.added:
+                continue
+            growth, leader = after.size - before.size, self.leaders.get(key, move.before[0])
+            for route in (*(f"to broker {broker}" for broker in move.added), f"from broker {leader}"):
+                lost[route] += growth - (after.copied - before.copied) // len(move.added)
+                written[route] += growth
+                needed[route] += growth * (len(move.before) - 1 + len(move.added))
         span_s = last.at - first.at
         return [
-            (broker, round(written[broker] / span_s), round(needed[broker] / span_s))
-            for broker in sorted(gained)
-            if gained[broker] <= 0
+            _Stall(route, *(round(total[route] / span_s) for total in (lost, written, needed)))
+            for route in sorted(lost, reverse=True)
+            if lost[route] >= 0
         ]
 
     @property

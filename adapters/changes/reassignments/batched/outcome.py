@@ -4,12 +4,19 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.plan import ChangeStage
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
-from ktui.adapters.changes.reassignments.batched.journal import HOW_TO_CONTINUE, MoveJournal
+from ktui.adapters.changes.reassignments.batched.journal import (
+    CANCEL_COMMAND,
+    HOW_TO_CONTINUE,
+    RESUME_COMMAND,
+    MoveJournal,
+)
+from ktui.adapters.changes.reassignments.batched.replica_order import unordered_notes
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
@@ -34,7 +41,7 @@ def finished_evidence(
     """Return the evidence for a run in which every move has ended and the throttles are removed."""
     count = format_count(len(journal.moves), "partition")
     text = f"Reassigned {len(journal.done):,} of {count}." if journal.skipped else f"Reassigned {count}."
-    notes = [*_skip_notes(journal), *throttle_notes]
+    notes = [*_skip_notes(journal), *order_notes(journal), *throttle_notes]
     if unelected:
         topics = shlex.join(sorted({topic for topic, _ in unelected}))
         notes.append(
@@ -56,6 +63,20 @@ def stopped_evidence(journal: MoveJournal, why: str, *, is_resumable: bool = Tru
     count = f"{len(journal.done):,} of {format_count(len(journal.moves), 'partition')}"
     notes = (WHAT_CONTINUES, HOW_TO_CONTINUE) if is_resumable else ()
     return ChangeEvidence(None, False, unseen=f"Stopped after {count}: {why.rstrip('.')}.", notes=notes)
+
+
+def cancelled_evidence(journal: MoveJournal, throttle_notes: tuple[str, ...]) -> ChangeEvidence:
+    """Return the evidence for a run that has stopped because someone else cancelled its moves."""
+    evidence = stopped_evidence(journal, "someone else cancelled the moves in progress")
+    advice = evidence.notes
+    if not journal.in_flight and not journal.has_throttles:
+        advice = (f"To continue, run {RESUME_COMMAND}. To give up, run {CANCEL_COMMAND}.",)
+    return replace(evidence, notes=(*order_notes(journal), *throttle_notes, *advice))
+
+
+def order_notes(journal: MoveJournal) -> Iterator[str]:
+    """Yield a note if a cancellation has left replicas in another order."""
+    return unordered_notes([move for move in journal.moves if move.partition in journal.unordered])
 
 
 def throttle_obstacle(journal: MoveJournal, view: ClusterView) -> str | None:

@@ -11,9 +11,12 @@ from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.reassignments.batched.abandon import abandon_locked
 from ktui.adapters.changes.reassignments.batched.cluster_watch import read_view
+from ktui.adapters.changes.reassignments.batched.drain import require_empty
+from ktui.adapters.changes.reassignments.batched.ending import with_rollback
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.batched.journal_file import JournalFile, open_journal
 from ktui.adapters.changes.reassignments.batched.outcome import (
+    cancelled_evidence,
     finished_evidence,
     stopped_evidence,
     throttle_obstacle,
@@ -27,6 +30,8 @@ _IDLE_POLL_FACTOR: Final = 5
 """The multiple of the usual poll interval that is used after a round in which no move started or ended."""
 _REPORT_FACTOR: Final = 25
 """The time between two progress reports, as a multiple of the usual poll interval. A pause is reported at once."""
+_FAILURE_FACTOR: Final = 150
+"""The time for which a pause keeps the text of one failure, as a multiple of the usual poll interval."""
 
 
 async def run_moves(
@@ -63,6 +68,8 @@ class _Run:
         self._reported: tuple[str | None, bool] = (None, False)
         """The pause in the last report, and whether a move was blocked."""
         self._report_at = 0.0
+        self._failure: tuple[str, float] | None = None
+        """The clause about the requests that are failing, and the time until which it is used."""
 
     async def run(self) -> ChangeEvidence:
         """Repeat rounds until the run has ended. Raises an AdapterError that waiting cannot fix."""
@@ -74,15 +81,18 @@ class _Run:
                 )
             before = self._position()
             try:
-                pause = await self._round()
+                pause, self._failure = await self._round(), None
             except AdapterError as error:
                 if _is_permanent(error):
                     raise
-                pause = f"a request to the cluster failed ({str(error).rstrip('.')})"
+                pause = self._describe_failure(error)
                 self._scheduler.meter.restart()
             if not journal.has_remaining and not journal.has_throttles:
-                await self._file.delete()
-                return finished_evidence(journal, self._scheduler.unelected, self._throttles.notes)
+                return await self._finish()
+            if (watch := self._scheduler.cancellations).must_stop and not watch.suspected:
+                if not journal.in_flight:
+                    await self._remove_throttles()
+                return cancelled_evidence(journal, self._throttles.notes)
             self._report(pause)
             is_idle = self._position() == before
             await asyncio.sleep(self._context.patience.poll_s * (_IDLE_POLL_FACTOR if is_idle else 1))
@@ -92,18 +102,38 @@ class _Run:
         journal = self._journal
         if not journal.is_new or journal.in_flight or journal.done or journal.skipped:
             return False
-        deadline = self._context.patience.deadline()
         with contextlib.suppress(AdapterError, OSError):
-            while journal.has_throttles:
-                await self._throttles.remove(
-                    await read_view(self._context.admin, journal, self._context.timeout_s)
-                )
-                if not await self._context.patience.pause(deadline):
-                    return False
-            await self._file.delete()
-            journal.rollback_path.unlink(missing_ok=True)
-            return True
+            if await self._remove_throttles():
+                await self._file.delete()
+                journal.rollback_path.unlink(missing_ok=True)
+                return True
         return False
+
+    async def _remove_throttles(self) -> bool:
+        """Try for a limited time to remove the throttles, and return whether they are gone."""
+        context, journal = self._context, self._journal
+        deadline = context.patience.deadline()
+        with contextlib.suppress(AdapterError):
+            while journal.has_throttles and await context.patience.pause(deadline):
+                await self._throttles.remove(await read_view(context.admin, journal, context.timeout_s))
+        return not journal.has_throttles
+
+    async def _finish(self) -> ChangeEvidence:
+        """Check the result of a run whose moves have all ended, and delete its journal."""
+        context, journal = self._context, self._journal
+        evidence = finished_evidence(journal, self._scheduler.unelected, self._throttles.notes)
+        evidence = await with_rollback(context, journal, self._throttles.rates, evidence)
+        if journal.is_full_drain and journal.drained_broker is not None:
+            evidence = await require_empty(context, evidence, journal.drained_broker, journal.done)
+        await self._file.delete()
+        return evidence
+
+    def _describe_failure(self, error: AdapterError) -> str:
+        """Return a steady clause about an outage, whose errors vary with the order in which brokers are tried."""
+        if self._failure is None or time.monotonic() >= self._failure[1]:
+            until = time.monotonic() + _FAILURE_FACTOR * self._context.patience.poll_s
+            self._failure = f"a request to the cluster failed ({str(error).rstrip('.')})", until
+        return self._failure[0]
 
     async def _round(self) -> str | None:
         """Advance the moves, or remove the throttles after the last. Return a clause about any pause."""
@@ -124,14 +154,15 @@ class _Run:
             return
         self._reported = status
         self._report_at = time.monotonic() + _REPORT_FACTOR * self._context.patience.poll_s
-        meter = self._scheduler.meter
+        meter, removals = self._scheduler.meter, self._throttles.removals
         if pause is not None:
-            text = f"Paused: {pause}. ktui continues automatically. {meter.summary()}."
+            outlook = "" if pause == removals.pause else " ktui continues automatically."
+            text = f"Paused: {pause}.{outlook} {meter.summary()}."
         elif not self._journal.has_remaining:
             text = f"Removing the throttle: {meter.summary()}."
         else:
             progress = f"Reassigning: {meter.summary()}, {meter.forecast(is_blocked=blocked is not None)}."
-            text = " ".join(filter(None, (progress, blocked, meter.stall_warning())))
+            text = " ".join(filter(None, (progress, blocked, meter.stall_warning(), *removals.notes())))
         self._context.report_waiting(text)
 
 

@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
+from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.reassignments.batched.blocked import BlockedMoves
+from ktui.adapters.changes.reassignments.batched.cancellations import CancellationWatch
 from ktui.adapters.changes.reassignments.batched.cluster_watch import (
     ClusterView,
     ReplicationWatch,
     read_topics,
 )
-from ktui.adapters.changes.reassignments.batched.disks import RoomCheck, read_disks
+from ktui.adapters.changes.reassignments.batched.disks import RoomCheck, find_overfilling, read_disks
 from ktui.adapters.changes.reassignments.batched.journal import Baseline, MoveState
 from ktui.adapters.changes.reassignments.batched.journal_file import JournalFile
 from ktui.adapters.changes.reassignments.batched.meter import ProgressMeter
 from ktui.adapters.changes.reassignments.batched.queue import MoveQueue
+from ktui.adapters.changes.reassignments.batched.replica_order import restore_order
 from ktui.adapters.changes.reassignments.batched.requests import (
     elect_leaders,
     is_inconclusive,
@@ -26,12 +29,15 @@ from ktui.adapters.changes.reassignments.batched.requests import (
 )
 from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
 from ktui.adapters.changes.reassignments.batched.verdicts import (
+    CANCELLED_BY_OTHERS,
+    NO_LEADER,
     Verdict,
     find_partition,
     judge_move,
+    name_partitions,
     pause_reason,
 )
-from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import AuthorizationError, NotSupportedError
 from ktui.adapters.placement.model import Move
 
@@ -40,7 +46,7 @@ _DELETION_WAIT_FACTOR: Final = 6
 seconds, against the 60 of `log.segment.delete.delay.ms`.
 """
 _MEASURE_FACTOR: Final = 10
-"""The time between two readings of the sizes, as a multiple of the usual poll interval."""
+"""The time between two readings of the disks and throttles, as a multiple of the usual poll interval."""
 
 
 class MoveScheduler:
@@ -65,6 +71,9 @@ class MoveScheduler:
         self._freed_at: dict[int, float] = {}
         """The last time at which each broker lost a replica."""
         self._measure_at = 0.0
+        self._withdrawn: dict[TopicPartition, str] = {}
+        """The reason for each move that this process is cancelling."""
+        self.cancellations = CancellationWatch(context.patience.wait_s)
         self.meter = ProgressMeter(journal, self._moves)
         self.blocked = BlockedMoves()
         self.unelected: set[TopicPartition] = set()
@@ -74,18 +83,43 @@ class MoveScheduler:
         """Run one round, and return a clause that says why no move may start, if that is so."""
         baseline = self._journal.baseline or await self._record_baseline(view)
         await self._settle(view, baseline)
-        reason = await self._check_health(view, baseline)
+        is_due = time.monotonic() >= self._measure_at
+        if is_due:
+            await self._watch_disks(view)
+        if self.cancellations.suspected or self.cancellations.must_stop:
+            return None
+        if is_due:
+            await self._throttles.verify(view, self._active)
+        reason = self._throttles.removals.pause or await self._check_health(view, baseline)
         if reason is None:
             await self._start(view, baseline)
         await self._file.save()
         await self._throttles.cover(view, self._active)
         if reason is not None:
             self.meter.restart()
-        if time.monotonic() >= self._measure_at:
-            disks = await read_disks(self._context.admin, self._active, view.up)
-            self.meter.measure(disks, self._active, time.monotonic())
-            self._measure_at = time.monotonic() + _MEASURE_FACTOR * self._context.patience.poll_s
         return reason or self._retry_postponed()
+
+    async def _watch_disks(self, view: ClusterView) -> None:
+        """Measure the progress, and cancel the moves whose destinations have filled up since they started."""
+        admin, running = self._context.admin, [move for move in self._in_flight if view.is_running(move)]
+        disks = await read_disks(admin, running, view.up)
+        self.meter.measure(disks, filter(view.is_running, self._active), time.monotonic())
+        self._measure_at = time.monotonic() + _MEASURE_FACTOR * self._context.patience.poll_s
+        await self._withdraw(await find_overfilling(admin, disks, running, self._journal.settings.limit))
+
+    async def _withdraw(self, reasons: Mapping[TopicPartition, str]) -> list[TopicPartition]:
+        """Cancel running moves, and return those that the controller refuses to cancel. Later rounds see the rest."""
+        if not reasons:
+            return []
+        for key in reasons:  # After a crash, a move that is RUNNING would look cancelled by someone else.
+            self._journal.set_state(key, MoveState.SENDING)
+        await self._file.save()
+        for reason in {reasons[key] for key in reasons.keys() - self._withdrawn.keys()}:
+            names = name_partitions(key for key in reasons if reasons[key] == reason)
+            self._context.report_waiting(f"Cancelling the reassignment of {names}: {reason}.")
+        self._withdrawn |= reasons
+        results = await send_reassignments(self._context, dict.fromkeys(reasons))
+        return [key for key, result in results.items() if result.code and not is_inconclusive(result)]
 
     @property
     def _in_flight(self) -> list[Move]:
@@ -111,26 +145,71 @@ class MoveScheduler:
         """Update the states of the moves in flight."""
         in_flight = self._in_flight
         topics = await read_topics(self._context.admin, in_flight)
-        verdicts: list[tuple[Move, Verdict]] = []
-        to_elect: list[TopicPartition] = []
-        for move in in_flight:
-            verdict = judge_move(move, self._journal.state_of(move.partition), view, topics, baseline)
-            if verdict.may_be_stale and not self._has_lasted(move):
-                continue
-            self._doubted_since.pop(move.partition, None)
-            verdicts.append((move, verdict))
-            partition = find_partition(topics, move) if verdict.state is MoveState.DONE else None
-            # Kafka replaces a leader only if it is removed. Leaders that the plan does not change are left alone.
-            if partition is not None and move.after[0] not in (move.before[0], partition.leader):
-                to_elect.append(move.partition)
+        verdicts = self._firm_verdicts(view, topics, baseline)
+        leaders = {move.partition: row.leader for move in in_flight if (row := find_partition(topics, move))}
+        self.meter.leaders = {key: leader for key, leader in leaders.items() if leader >= 0}
+        done = (move for move, verdict in verdicts if verdict.state is MoveState.DONE)
+        # Kafka replaces a leader only if it is removed. Leaders that the plan does not change are left alone.
+        to_elect = [
+            move.partition for move in done if move.after[0] not in (move.before[0], leaders[move.partition])
+        ]
         self.unelected |= await elect_leaders(self._context, to_elect)
+        undone = [
+            move
+            for move, verdict in verdicts
+            if verdict.state is MoveState.PENDING or verdict.reason == CANCELLED_BY_OTHERS
+        ]
+        self._journal.unordered |= await restore_order(self._context, undone)
+        unsent = []
         for move, verdict in verdicts:
+            why_withdrawn = self._withdrawn.get(move.partition)
             self._record(move, verdict)
-        self._queue.put_back(move for move, verdict in verdicts if verdict.state is MoveState.PENDING)
+            if verdict.state is MoveState.PENDING and why_withdrawn:
+                self._postpone(move, why_withdrawn)
+            elif verdict.state is MoveState.PENDING:
+                unsent.append(move)
+        self._queue.put_back(unsent)
+        await self._drop_leaderless(view, leaders)
         self.blocked.update(self._in_flight, view, topics, baseline)
         for key in self.blocked.parked:
             self.meter.mark_copied(self._moves[key])
         await self._file.save()
+
+    def _firm_verdicts(
+        self, view: ClusterView, topics: Mapping[str, TopicDescription], baseline: Baseline
+    ) -> list[tuple[Move, Verdict]]:
+        """Judge the moves in flight, omitting the verdicts that outdated metadata could still explain."""
+        verdicts = {
+            key: judge_move(self._moves[key], state, view, topics, baseline)
+            for key, state in self._journal.in_flight.items()
+        }
+        self.cancellations.update(verdicts)
+        firm = []
+        for key, verdict in verdicts.items():
+            if verdict.may_be_stale and not self._has_lasted(self._moves[key]):
+                continue
+            self._doubted_since.pop(key, None)
+            if verdict.reason == CANCELLED_BY_OTHERS:
+                firm.append((self._moves[key], self.cancellations.confirm(key, verdict)))
+            elif verdict.state is not MoveState.RUNNING or key not in self._withdrawn:
+                firm.append((self._moves[key], verdict))
+        return firm
+
+    async def _drop_leaderless(self, view: ClusterView, leaders: Mapping[TopicPartition, int]) -> None:
+        """End the moves whose only source was the drained broker, if it is down. They would hold their slots."""
+        drained = self._journal.drained_broker
+        if drained in view.up:
+            return
+        stuck = [
+            move.partition
+            for move in filter(view.is_running, self._in_flight)
+            if drained in move.before and leaders.get(move.partition, 0) < 0
+        ]
+        for key in await self._withdraw(dict.fromkeys(stuck, NO_LEADER)):
+            reason = (
+                f"{NO_LEADER}, and Kafka continues the move without a throttle if broker {drained} returns"
+            )
+            self._record(self._moves[key], Verdict(MoveState.SKIPPED, reason))
 
     def _has_lasted(self, move: Move) -> bool:
         """Return whether a move has been neither listed nor complete for longer than metadata can lag."""
@@ -140,6 +219,11 @@ class MoveScheduler:
     def _record(self, move: Move, verdict: Verdict) -> None:
         """Apply a verdict to the journal and the progress."""
         self._journal.set_state(move.partition, verdict.state, verdict.reason)
+        if verdict.state is not MoveState.RUNNING:
+            self.cancellations.note_ended(move.partition)
+            self._withdrawn.pop(move.partition, None)
+        if verdict.state is MoveState.PENDING:
+            self.meter.discard(move)
         if verdict.state in (MoveState.DONE, MoveState.SKIPPED):
             self.meter.end(move, is_done=verdict.state is MoveState.DONE)
         if verdict.state is MoveState.DONE:
@@ -150,13 +234,14 @@ class MoveScheduler:
         if not self._journal.has_remaining:
             return None
         baseline.down_brokers -= view.up
-        if down := (self._sources | self._destinations) - view.up - baseline.down_brokers:
+        drained = self._journal.drained_broker
+        if down := (self._sources | self._destinations) - view.up - baseline.down_brokers - {drained}:
             return pause_reason(down, ())
         if not self._queue:
             return None
         await self._watch.refresh(view)
-        short = self._watch.under_replicated(view)
-        baseline.under_replicated &= short
+        baseline.under_replicated &= self._watch.under_replicated(view)
+        short = self._watch.under_replicated(view, drained)
         return pause_reason((), short - baseline.under_replicated - self._journal.in_flight.keys())
 
     async def _start(self, view: ClusterView, baseline: Baseline) -> None:
@@ -166,6 +251,9 @@ class MoveScheduler:
             return
         try:
             moves = await self._with_room(view, await self._unchanged(view, baseline, candidates))
+            await self._throttles.verify(view, moves)
+            if self._throttles.removals.pause:
+                return
             refused = await name_log_dirs(self._context, moves)
             for key, reason in refused.items():
                 self._postpone(self._moves[key], reason)
@@ -184,7 +272,10 @@ class MoveScheduler:
     async def _unchanged(self, view: ClusterView, baseline: Baseline, moves: Collection[Move]) -> list[Move]:
         """Return the moves whose partitions still have their planned replicas, and record the others."""
         topics = await read_topics(self._context.admin, moves)
-        verdicts = [(move, judge_move(move, MoveState.PENDING, view, topics, baseline)) for move in moves]
+        judge = partial(judge_move, state=MoveState.PENDING, view=view, topics=topics, baseline=baseline)
+        verdicts = [
+            (move, judge(move, is_unordered=move.partition in self._journal.unordered)) for move in moves
+        ]
         for move, verdict in verdicts:
             self._record(move, verdict)
         return [move for move, verdict in verdicts if verdict.state is MoveState.PENDING]
@@ -227,6 +318,9 @@ class MoveScheduler:
                 self._postpone(move, f"the controller refused the reassignment ({result.reason})")
             else:
                 self._journal.set_state(move.partition, MoveState.RUNNING)
+        self.cancellations.note_started(
+            [move.partition for move in moves if move.partition in self._journal.in_flight]
+        )
 
     def _postpone(self, move: Move, reason: str) -> None:
         """Set a move aside until the others have ended, or skip it if this was its second attempt."""

@@ -7,17 +7,16 @@ replica that is recovering from a restart.
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Collection, Mapping
+from typing import Final
 
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
-from ktui.adapters.changes.reassignments.batched.journal import EarlierRates
 from ktui.adapters.changes.reassignments.batched.journal_file import JournalFile
+from ktui.adapters.changes.reassignments.batched.rates import RunRates
+from ktui.adapters.changes.reassignments.batched.removals import Config, ThrottleRemovals
 from ktui.adapters.changes.reassignments.move_throttle import (
     involved_brokers,
-    rates_to_restore,
-    removal_notes,
     throttled_replica_entries,
 )
 from ktui.adapters.changes.reassignments.throttle import (
@@ -25,15 +24,21 @@ from ktui.adapters.changes.reassignments.throttle import (
     ThrottleConfigs,
     alter_throttle_configs,
     describe_throttled_replicas,
-    fetch_throttle_rates,
 )
-from ktui.adapters.changes.reassignments.throttled_replicas import add_entries, remove_entries, split_entries
+from ktui.adapters.changes.reassignments.throttled_replicas import (
+    ALL_REPLICAS,
+    add_entries,
+    remove_entries,
+    split_entries,
+)
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.placement.model import Move
 
+_SWEEP_FACTOR: Final = 50
+"""The time within which removals from several brokers count as one, as a multiple of the usual poll interval."""
 _Entries = Mapping[str, tuple[str, ...]]
 """The throttled-replica entries of one topic, by config."""
 
@@ -45,22 +50,51 @@ class RunThrottles:
         self._context = context
         self._file = file
         self._journal = file.journal
-        self._rated: set[int] = set()
-        """The brokers on which this process has set the current rate."""
+        self.rates = RunRates(context, file)
+        self.removals = ThrottleRemovals(_SWEEP_FACTOR * context.patience.poll_s)
         self._listed: dict[str, _Entries] = {}
         """The entries that this process last wrote to each topic."""
-        self._restored: dict[int, EarlierRates] = {}
-        self._shared: set[int] = set()
-        """The restored brokers that other reassignments were using."""
 
     async def cover(
         self, view: ClusterView, in_flight: Collection[Move], starting: Collection[Move] = ()
     ) -> None:
         """Throttle these moves, and no longer list the partitions of moves that have ended."""
-        if self._journal.settings.throttle is not None:
-            moves = [move for move in (*in_flight, *starting) if move.added]
-            await self._set_rates(view, _brokers_of(moves), _brokers_of(starting))
-            await self._list_replicas(moves, {move.partition[0] for move in starting})
+        throttle = self._journal.settings.throttle
+        if throttle is None or self.removals.second:
+            return
+        moves = [move for move in (*in_flight, *starting) if move.added]
+        settled = self.rates.expected.keys() - _brokers_of(starting)
+        await self.rates.ensure(
+            view, await self.rates.read((_brokers_of(moves) - settled) & view.up), throttle
+        )
+        await self._list_replicas(moves, {move.partition[0] for move in starting})
+
+    async def verify(self, view: ClusterView, moves: Collection[Move]) -> None:
+        """Check that nobody has removed the throttle of these moves, and unless that is the second time, repair it.
+
+        The next `cover` repairs the lists.
+        """
+        if (throttle := self._journal.settings.throttle) is None:
+            return
+        awaited = {owner for owner, _ in self.removals.second}
+        known = self.rates.expected.keys() & view.up
+        found = await self.rates.read(known & (_brokers_of(moves) | awaited))
+        is_set: dict[Config, bool] = {
+            (broker, key): key not in self.rates.removed(broker, rates)
+            for broker, rates in found.items()
+            for key in RATE_CONFIGS
+        }
+        topics = self._listed.keys() & {*(move.partition[0] for move in moves), *awaited}
+        for topic, lists in (await self._read_lists(topics, topics)).items():
+            for key, entries in self._listed[topic].items():
+                present = set(split_entries(lists.get(key)))
+                is_set[topic, key] = ALL_REPLICAS in present or present.issuperset(entries)
+        self.removals.observe(is_set)
+        if not self.removals.second:
+            for (owner, _), is_listed in is_set.items():
+                if isinstance(owner, str) and not is_listed:
+                    self._listed.pop(owner, None)
+            await self.rates.ensure(view, found, throttle)
 
     async def remove(self, view: ClusterView) -> None:
         """Remove the configs from the topics and live brokers. The journal keeps those not yet seen to be gone."""
@@ -72,60 +106,19 @@ class RunThrottles:
         others = involved_brokers(view.running.values())
         for broker in sorted(self._journal.earlier_rates.keys() & view.up):
             try:
-                await self._restore_rates(broker, is_busy=broker in others)
+                await self.rates.restore(broker, is_busy=broker in others)
             except AdapterError as error:
                 failures.append(error)
+        for broker in (self._journal.earlier_rates.keys() & {self._journal.drained_broker}) - view.up:
+            self.rates.give_up(broker)
         await self._file.save()
         if failures:
             raise failures[0]
 
     @property
     def notes(self) -> tuple[str, ...]:
-        """Return notes about the brokers that stay throttled or are back at an earlier rate."""
-        before = {broker: earlier.rates for broker, earlier in sorted(self._restored.items())}
-        busy = frozenset(broker for broker, earlier in self._restored.items() if earlier.was_busy)
-        return tuple(removal_notes(before, busy, frozenset(self._shared)))
-
-    async def _set_rates(self, view: ClusterView, needed: set[int], starting: set[int]) -> None:
-        """Set the rate on the live brokers that lack it.
-
-        A broker that starts a move is read again, in case its rate was removed. A rate that someone has changed
-        in the meantime is left alone.
-        """
-        brokers = sorted((needed - (self._rated - starting)) & view.up)
-        if not brokers:
-            return
-        found = await asyncio.gather(
-            *(fetch_throttle_rates(self._context.admin, broker) for broker in brokers)
-        )
-        own = self._journal.in_flight
-        busy = involved_brokers(move for key, move in view.running.items() if key not in own)
-        for broker, rates in zip(brokers, found, strict=True):
-            self._journal.earlier_rates.setdefault(broker, EarlierRates(rates, broker in busy))
-        await self._file.save()
-        wanted = dict.fromkeys(RATE_CONFIGS, str(self._journal.settings.throttle))
-        for broker, rates in zip(brokers, found, strict=True):
-            if broker not in self._rated or rates.keys() != wanted.keys():
-                await self._alter(ConfigOwner.broker(broker), wanted)
-                self._rated.add(broker)
-
-    async def _restore_rates(self, broker: int, *, is_busy: bool) -> None:
-        """Restore a broker's rates, and drop the broker from the journal once it reports them."""
-        earlier = self._journal.earlier_rates[broker]
-        wanted = rates_to_restore(earlier.rates, was_busy=earlier.was_busy, is_busy=is_busy)
-        if wanted is not None:
-            try:
-                await self._alter(ConfigOwner.broker(broker), wanted)
-            except RequestError:
-                # A broker that refuses changes may have refused the run's rate as well.
-                if await fetch_throttle_rates(self._context.admin, broker) != earlier.rates:
-                    raise
-            else:
-                if not _are_reported(wanted, await fetch_throttle_rates(self._context.admin, broker)):
-                    return
-        if is_busy:
-            self._shared.add(broker)
-        self._restored[broker] = self._journal.earlier_rates.pop(broker)
+        """Return notes about removals by others, and about the rates that the brokers are left with."""
+        return (*self.removals.notes(), *self.rates.notes())
 
     async def _list_replicas(self, moves: Collection[Move], starting: Collection[str]) -> None:
         """Make each topic list the replicas of these moves, and none of the run's other entries."""
@@ -164,6 +157,7 @@ class RunThrottles:
             for key, entries in added.items()
         }
         self._listed.pop(topic, None)
+        self.removals.expect_delay(topic)
         try:
             await self._alter(ConfigOwner.topic(topic), values)
         except RequestError:
@@ -189,12 +183,6 @@ class RunThrottles:
 
     async def _alter(self, owner: ConfigOwner, values: ThrottleConfigs) -> None:
         await alter_throttle_configs(self._context.admin, owner, values, self._context.timeout_s)
-
-
-def _are_reported(wanted: ThrottleConfigs, found: ThrottleConfigs) -> bool:
-    """Return whether a broker has exactly the wanted rates, as far as it reports their values."""
-    rates = {key: rate for key, rate in wanted.items() if rate is not None}
-    return found.keys() == rates.keys() and all(rate in (None, rates[key]) for key, rate in found.items())
 
 
 def _brokers_of(moves: Collection[Move]) -> set[int]:

@@ -14,6 +14,8 @@ from ktui.adapters.placement.model import Move
 
 TOPIC_DELETED: Final = "the topic was deleted"
 TOPIC_RECREATED: Final = "the topic was deleted and recreated"
+CANCELLED_BY_OTHERS: Final = "someone else cancelled the reassignment"
+NO_LEADER: Final = "the partition has no leader to copy from"
 _MAX_NAMED: Final = 3
 
 
@@ -33,6 +35,14 @@ def find_partition(topics: Mapping[str, TopicDescription], move: Move) -> Partit
     return rows[index] if index < len(rows) else None
 
 
+def is_same_topic(topics: Mapping[str, TopicDescription], move: Move, baseline: Baseline | None) -> bool:
+    """Return whether a move's partition still exists, in a topic that is not known to have been recreated."""
+    if find_partition(topics, move) is None:
+        return False
+    topic = topics[move.partition[0]]
+    return baseline is None or topic.id is None or baseline.topic_ids.get(topic.name, topic.id) == topic.id
+
+
 def has_caught_up(partition: Partition, move: Move) -> bool:
     """Return whether a move's new replicas are in sync. Metadata lists them as replicas from the start."""
     return set(move.added) <= set(partition.isr)
@@ -44,15 +54,18 @@ def judge_move(
     view: ClusterView,
     topics: Mapping[str, TopicDescription],
     baseline: Baseline,
+    *,
+    is_unordered: bool = False,
 ) -> Verdict:
-    """Compare a move that is pending or in flight with the cluster. `topics` must be read after `view`."""
+    """Compare a move that is pending or in flight with the cluster. `topics` must be read after `view`.
+
+    `is_unordered` says that an earlier cancellation has left the partition's replicas in another order.
+    """
     topic, partition = topics.get(move.partition[0]), find_partition(topics, move)
     was_sent = state is not MoveState.PENDING
     if topic is None:
         return Verdict(MoveState.SKIPPED, TOPIC_DELETED, may_be_stale=was_sent)
-    if partition is None or (
-        topic.id is not None and baseline.topic_ids.get(topic.name, topic.id) != topic.id
-    ):
+    if partition is None or not is_same_topic(topics, move, baseline):
         return Verdict(MoveState.SKIPPED, TOPIC_RECREATED)
     if view.is_running(move):
         return Verdict(MoveState.RUNNING)
@@ -61,12 +74,13 @@ def judge_move(
     is_reorder = set(move.before) == set(move.after)
     if partition.replicas == move.after or (set(partition.replicas) == set(move.after) and not is_reorder):
         return Verdict(MoveState.DONE, may_be_stale=not has_caught_up(partition, move))
-    if state is MoveState.RUNNING and set(partition.replicas) == set(move.before):
-        return Verdict(MoveState.SKIPPED, "someone else cancelled the reassignment", may_be_stale=True)
-    if partition.replicas != move.before:
+    is_unmoved = set(partition.replicas) == set(move.before)
+    if state is MoveState.RUNNING and is_unmoved:
+        return Verdict(MoveState.SKIPPED, CANCELLED_BY_OTHERS, may_be_stale=True)
+    if partition.replicas != move.before and not (is_unmoved and (was_sent or is_unordered)):
         return Verdict(MoveState.SKIPPED, "someone else changed the replicas", may_be_stale=was_sent)
     if partition.leader < 0 and not was_sent:
-        return Verdict(MoveState.SKIPPED, "the partition has no leader to copy from")
+        return Verdict(MoveState.SKIPPED, NO_LEADER)
     return Verdict(MoveState.PENDING, may_be_stale=was_sent)
 
 
@@ -79,8 +93,8 @@ def pause_reason(down: Collection[int], under_replicated: Collection[TopicPartit
     return None
 
 
-def name_partitions(partitions: Iterable[TopicPartition]) -> str:
+def name_partitions(partitions: Iterable[TopicPartition], most: int = _MAX_NAMED) -> str:
     """List the first few partitions and count the rest, as in `a-0, a-1, b-0 and 4 more`."""
     ordered = sorted(partitions)
-    names = ", ".join(f"{topic}-{index}" for topic, index in ordered[:_MAX_NAMED])
-    return names if len(ordered) <= _MAX_NAMED else f"{names} and {len(ordered) - _MAX_NAMED:,} more"
+    names = ", ".join(f"{topic}-{index}" for topic, index in ordered[:most])
+    return names if len(ordered) <= most else f"{names} and {len(ordered) - most:,} more"

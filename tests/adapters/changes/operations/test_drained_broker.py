@@ -10,7 +10,7 @@ from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDoError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.changes.little_cluster import LittleCluster
 
 OFF_2 = Reassign({("orders", 0): (1, 3)}, drained=2)
 REMAIN = "3 partitions remain on broker 2, in 1 topic that you are not authorized to describe."
@@ -18,7 +18,8 @@ REMAIN = "3 partitions remain on broker 2, in 1 topic that you are not authorize
 
 @pytest.fixture
 def little(admin: FakeAdmin) -> LittleCluster:
-    with_orders(admin)
+    admin.put("orders", ((1, 2),))
+    admin.put("others", ((1, 3),))
     return LittleCluster(admin, hidden={"secret": 3})
 
 

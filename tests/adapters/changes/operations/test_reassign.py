@@ -146,7 +146,10 @@ async def test_the_plan_says_what_becomes_of_throttles(
 ) -> None:
     cluster.brokers = {"1": {"leader.replication.throttled.rate": "777"}}
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE))).warnings
-    assert "Broker 1 is already throttled. This throttle replaces the existing one." in warnings
+    assert (
+        "Broker 1 is already throttled to 777 bytes/s as leader. This throttle replaces the existing one."
+        in warnings
+    )
     assert any("Keep ktui running so that it can remove the throttle" in warning for warning in warnings)
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings
     assert not any("already throttled" in warning for warning in warnings)

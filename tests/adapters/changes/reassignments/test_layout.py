@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.reassignments import Reassignment
-from ktui.adapters.common.errors import ConfigError, NoResponseError, RequestError
+from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.placement.model import Move, PartitionState, PlacementPlan
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -107,11 +107,12 @@ async def test_a_plan_names_the_request_that_got_no_response(little: LittleClust
         await read_layout(little.admin, ORDERS, 5)
 
 
-def test_the_limit_applies_only_where_ktui_chooses_the_brokers() -> None:
-    values = {"topics": (), "throttle": None, "limit": 0.9}
-    assert ReassignOperation().build_change({**values, "how": ("from_broker", 1)}).wanted.limit == 0.9
-    with pytest.raises(ConfigError, match="--limit requires --from-broker or --replication-factor"):
-        ReassignOperation().build_change({**values, "how": ("moves", ("orders:0=1",))})
+@pytest.mark.parametrize("how", [("from_broker", 1), ("moves", ("orders:0=1",))])
+def test_the_limit_is_accepted_whoever_chooses_the_brokers(how: tuple[str, object]) -> None:
+    wanted = (
+        ReassignOperation().build_change({"topics": (), "throttle": None, "limit": 0.9, "how": how}).wanted
+    )
+    assert (wanted.limit, wanted.has_limit) == (0.9, True)
 
 
 async def test_the_planners_notes_are_shown_and_its_directories_named_first(

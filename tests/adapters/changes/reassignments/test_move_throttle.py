@@ -89,7 +89,8 @@ async def test_the_throttle_of_a_move_that_is_replaced_ends_with_this_one(cluste
     throttle = of(cluster)
     await throttle.apply(5000)
     cluster.moving = {}
-    assert await throttle.remove() == ThrottleRemoval()
+    (note,) = (await throttle.remove()).notes
+    assert "777 bytes/s" in note
     assert not cluster.brokers["1"]
     assert cluster.topics["orders"] == {}
 
@@ -145,3 +146,21 @@ async def test_what_cannot_be_taken_off_is_named(cluster: LittleCluster, admin: 
     (note,) = ended.notes
     assert "may still be set on broker 2" in note
     assert "--clear-throttle" in note
+
+
+async def test_a_permanent_rate_outlives_another_reassignment(cluster: LittleCluster) -> None:
+    cluster.moving, cluster.brokers = {ORDERS: ((3,), (1,))}, {"1": {LEADER_RATE: "777"}}
+    cluster.topics["orders"] = {LEADER_REPLICAS: "*"}
+    throttle = of(cluster)
+    await throttle.apply(5000)
+    cluster.moving = {}
+    await throttle.remove()
+    assert cluster.brokers["1"] == {LEADER_RATE: "777"}
+
+
+async def test_a_rate_that_someone_has_changed_stays(cluster: LittleCluster) -> None:
+    throttle = of(cluster)
+    await throttle.apply(5000)
+    cluster.brokers["1"][LEADER_RATE] = "123"
+    await throttle.remove()
+    assert cluster.brokers == {"1": {LEADER_RATE: "123"}, "2": {}, "3": {}}

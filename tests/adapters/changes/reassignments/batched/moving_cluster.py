@@ -124,8 +124,11 @@ class MovingCluster(FakeAdmin):
         """Start, replace or cancel a reassignment, as the controller does."""
         running = self.copying.pop(key, None)
         before = self.row(key).replicas if running is None else running.before
-        self.edit(key, replicas=tuple(dict.fromkeys((*(after or ()), *before))))
-        if after is not None:
+        if after is None:
+            self.edit(key, replicas=tuple(broker for broker in self.row(key).replicas if broker in before))
+            return
+        self.edit(key, replicas=tuple(dict.fromkeys((*after, *before))))
+        if not set(after) == set(before) == set(self.row(key).isr):
             self.copying[key] = Copying(before, after, self.duration(key))
 
     def link_to(self, broker: int) -> Link:

@@ -263,3 +263,18 @@ async def test_nothing_is_changed_if_a_file_cannot_be_written(cluster: MovingClu
     with pytest.raises(ConfigError, match=r"annot (save|write) the"):
         await cluster.run(cluster.plan(((1,), (2,))))
     assert (cluster.started, cluster.settings) == ([], {})
+
+
+@pytest.mark.parametrize("is_resumed", [True, False], ids=["resume", "cancel"])
+async def test_a_journal_from_the_first_release_still_works(cluster: MovingCluster, is_resumed: bool) -> None:
+    current = await killed_in_second_move(cluster)
+    stored = Path(__file__).with_name("journal-format-1.json").read_text()
+    current.path.write_text(stored.replace("/home/ops/.local/state/ktui", str(cluster.state_folder)))
+    cluster.copying["orders", 1].ticks_left, cluster.wait_s = 5, 10
+    journal = cluster.journal()
+    assert journal is not None
+    assert journal.run_id != current.run_id
+    evidence = await (run_moves if is_resumed else abandon_moves)(cluster.context, journal)
+    expected = [(4, 1), (1, 4), (3, 4)] if is_resumed else [(4, 1), (1, 2), (3, 2)]
+    assert [cluster.row(move.partition).replicas for move in journal.moves] == expected
+    assert (evidence.is_seen, cluster.throttles, cluster.journal()) == (True, EARLIER, None)

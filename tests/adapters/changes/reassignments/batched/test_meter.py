@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
+
 from ktui.adapters.changes.reassignments.batched.disks import DiskReadings
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.batched.meter import ProgressMeter
@@ -71,3 +73,23 @@ def test_a_gap_between_bursts_is_not_a_stall() -> None:
     brokers = {1: LogDirs((), {"orders": {0: 128 * MIB}}), 4: LogDirs((), {"orders": {0: 60 * MIB}})}
     meter.measure(DiskReadings(brokers, {}), [MOVING], 56)
     assert meter.stall_warning() is None
+
+
+@pytest.mark.parametrize(
+    ("throttle", "expected"),
+    [
+        (2 * MIB, "too low for the moves from broker 1"),
+        (50 * MIB, "growing by 512.0 KiB/s"),
+        (None, "growing by"),
+    ],
+)
+def test_a_leader_that_cannot_keep_up_with_two_destinations_is_reported(
+    throttle: int | None, expected: str
+) -> None:
+    moves = {("busy", index): Move(("busy", index), (1,), (2 + index,), 40 * MIB) for index in (0, 1)}
+    meter = ProgressMeter(MoveJournal.create(Path(), "a", moves.values(), BatchSettings(throttle)), moves)
+    for now in range(40):
+        sizes = {1: int((40 + 1.5 * now) * MIB), 2: now * MIB, 3: now * MIB}
+        brokers = {broker: LogDirs((), {"busy": {0: size, 1: size}}) for broker, size in sizes.items()}
+        meter.measure(DiskReadings(brokers, {}), moves.values(), now)
+    assert expected in (meter.stall_warning() or "")

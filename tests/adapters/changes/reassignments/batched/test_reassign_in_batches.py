@@ -53,7 +53,8 @@ async def test_the_original_replicas_are_saved_before_the_first_change(
     assert read_reassignment_file(path) == dict.fromkeys(MOVES, (1, 2))
     assert (outcome.is_done, outcome.sentence) == (True, "Reassigned 3 partitions.")
     assert outcome.rollback_path == path
-    assert outcome.rollback_command == f"ktui partition reassign --reassignment-json-file {path}"
+    pace = "--throttle 5000 --max-moves 1" if moves_per_broker else "--throttle 5000"
+    assert outcome.rollback_command == f"ktui partition reassign {pace} --reassignment-json-file {path}"
     assert str(path) in (cluster.state_folder / "audit.jsonl").read_text()
 
 
@@ -137,3 +138,36 @@ async def test_a_run_without_a_throttle_can_be_ended_without_alter_configs(
     cluster.granted[SubjectKind.CLUSTER, CLUSTER_RESOURCE] = frozenset({AclOperation.ALTER})
     for change in (ResumeBalance(journal=plan.change.journal), CancelBalance(plan.change.journal)):
         assert bool((await executor.plan(change)).refusals) == (throttle is not None)
+
+
+@pytest.mark.parametrize("moves_per_broker", [None, 1])
+@pytest.mark.parametrize("is_empty", [True, False])
+async def test_a_drain_succeeds_only_if_the_broker_is_empty(
+    executor: ChangeExecutor, cluster: MovingCluster, moves_per_broker: int | None, is_empty: bool
+) -> None:
+    def create_topic(_: object) -> None:
+        cluster.put("new", ((1,), (3 if is_empty else 2,)))
+
+    cluster.on_start = create_topic
+    outcome = await run(executor, Reassign(MOVES, drained=2, moves_per_broker=moves_per_broker))
+    assert outcome.is_done == is_empty
+    assert any("No other broker has new-1" in note for note in outcome.notes) != is_empty
+
+
+async def test_the_limit_protects_brokers_that_the_user_chose(
+    executor: ChangeExecutor, cluster: MovingCluster
+) -> None:
+    cluster.other_bytes[4] = 48 * SIZE
+    with pytest.raises(RequestError, match=r"orders-2.*broker 4 would be more than 50% full"):
+        await executor.plan(Reassign(MOVES, limit=0.5, has_limit=True))
+    outcome = await run(executor, Reassign(MOVES, moves_per_broker=1, limit=0.5, has_limit=True))
+    assert (len(cluster.started), outcome.rollback_options[-2:]) == (2, ("--limit", "50"))
+
+
+async def test_a_waiting_process_restores_the_order_after_a_cancellation(
+    executor: ChangeExecutor, cluster: MovingCluster
+) -> None:
+    cluster.on_tick = lambda: cluster.reassign(("orders", 0), None)
+    await run(executor, Reassign({("orders", 0): (3, 2), ("orders", 1): (3, 2)}))
+    assert cluster.row(("orders", 0)).replicas == (1, 2)
+    assert read_reassignment_file(rollback_files(cluster)[0]) == {("orders", 1): (1, 2)}

@@ -441,7 +441,6 @@ def recreate_topic(cluster: MovingCluster) -> None:
     [
         (delete_topic, "orders-0, orders-1: the topic was deleted"),
         (recreate_topic, "orders-0, orders-1: the topic was deleted and recreated"),
-        (lambda cluster: cluster.reassign(FIRST, None), "orders-0: someone else cancelled the reassignment"),
         (
             lambda cluster: cluster.reassign(FIRST, (1, 3)),
             "orders-0: someone else started another reassignment",
@@ -451,7 +450,7 @@ def recreate_topic(cluster: MovingCluster) -> None:
             "orders-1: someone else changed the replicas",
         ),
     ],
-    ids=["deleted", "recreated", "cancelled", "replaced", "changed"],
+    ids=["deleted", "recreated", "replaced", "changed"],
 )
 async def test_interference_is_skipped_and_reported(
     cluster: MovingCluster, interfere: Callable[[MovingCluster], None], note: str
@@ -474,7 +473,7 @@ async def test_a_cancelled_replica_that_metadata_still_lists_is_not_done(cluster
 
     cluster.on_tick = cancel_with_stale_metadata
     evidence = await cluster.run(cluster.plan(((1, 2), (1, 2, 4))))
-    assert evidence.notes == ("Skipped orders-0: someone else cancelled the reassignment.",)
+    assert evidence.unseen.startswith("Stopped after 0 of 1 partition: someone else cancelled")
 
 
 async def test_a_move_does_not_start_while_its_topic_cannot_be_throttled(cluster: MovingCluster) -> None:

@@ -1,0 +1,232 @@
+"""A run beside other operators and tools, filling disks, and a drained broker that fails."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.changes.reassignments.batched import runner, scheduler, throttles
+from ktui.adapters.changes.reassignments.batched.abandon import abandon_moves
+from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
+from ktui.adapters.changes.reassignments.batched.runner import run_moves
+from ktui.adapters.changes.reassignments.reassignment_file import read_reassignment_file
+from ktui.adapters.changes.reassignments.throttle import LEADER_RATE, RATE_CONFIGS
+from ktui.adapters.common.errors import NoResponseError
+from tests.adapters.changes.fake_admin import SECOND_ID
+from tests.adapters.changes.reassignments.batched.moving_cluster import SETTINGS, SIZE, MovingCluster
+
+ONE_AT_A_TIME = replace(SETTINGS, moves_per_broker=1)
+OFF_ONE = ((1, 2), (3, 2))
+FIRST, SECOND, THIRD = (("orders", index) for index in range(3))
+
+
+class KilledError(Exception):
+    """Stands for SIGKILL."""
+
+
+@pytest.fixture(autouse=True)
+def _check_every_round(monkeypatch: pytest.MonkeyPatch, cluster: MovingCluster) -> None:
+    monkeypatch.setattr(scheduler, "_MEASURE_FACTOR", 0)
+    cluster.duration = lambda _: 6
+
+
+def at_ticks(cluster: MovingCluster, actions: Mapping[int, Callable[[], object]]) -> None:
+    def on_tick() -> None:
+        actions.get(cluster.ticks, lambda: None)()
+
+    cluster.on_tick = on_tick
+
+
+def kill() -> None:
+    raise KilledError
+
+
+def rates(value: int) -> dict[str, str]:
+    return dict.fromkeys(RATE_CONFIGS, str(value))
+
+
+def saved(cluster: MovingCluster) -> MoveJournal:
+    journal = cluster.journal()
+    assert journal is not None
+    return journal
+
+
+@pytest.mark.parametrize(("keeps_lower", "during"), [(True, 200), (False, 5_000)])
+async def test_an_existing_rate_is_raised_only_on_request_and_restored(
+    cluster: MovingCluster, keeps_lower: bool, during: int
+) -> None:
+    cluster.settings = {"1": rates(200), "2": rates(9_000)}
+    cluster.put("other", ((1,),))
+    cluster.reassign(("other", 0), (2,))
+    seen: list[int] = []
+    cluster.on_start = lambda _: seen.extend(int(cluster.settings[broker][LEADER_RATE]) for broker in "123")
+    evidence = await cluster.run(cluster.plan(OFF_ONE), replace(SETTINGS, keeps_lower_rates=keeps_lower))
+    assert (seen, evidence.rollback_options[:2]) == ([during, 5_000, 5_000], ("--throttle", str(during)))
+    assert cluster.throttles == {"1": rates(200), "2": rates(9_000)}
+
+
+async def test_a_rate_that_someone_lowered_survives_a_resume_and_the_end(cluster: MovingCluster) -> None:
+    cluster.settings = {"1": rates(9_000)}
+    at_ticks(cluster, {2: lambda: cluster.settings["1"].update(rates(10)), 4: kill})
+    with pytest.raises(KilledError):
+        await cluster.run(cluster.plan(OFF_ONE))
+    evidence = await run_moves(cluster.context, saved(cluster), replace(SETTINGS, keeps_lower_rates=True))
+    assert cluster.throttles == {"1": rates(10)}
+    assert "9,000 bytes/s" in evidence.notes[0]
+
+
+@pytest.mark.parametrize("owner", ["1", "orders"])
+async def test_a_removed_throttle_is_set_again_once_and_then_pauses_the_run(
+    cluster: MovingCluster, owner: str
+) -> None:
+    removed: list[dict[str, str]] = []
+
+    def remove() -> None:
+        removed.append(cluster.settings.pop(owner))
+
+    def put_back() -> None:
+        assert (cluster.started, owner in cluster.throttles) == ([FIRST], False)
+        assert cluster.reports[-1].startswith("Paused: someone removed the throttle a second time")
+        cluster.settings[owner] = dict(removed[0])
+
+    at_ticks(cluster, {3: remove, 5: remove, 12: put_back})
+    evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE), ONE_AT_A_TIME)
+    assert (removed[0], evidence.is_whole, cluster.throttles) == (removed[1], True, {})
+    assert "set it again" in evidence.notes[0]
+
+
+async def test_one_removal_may_go_from_broker_to_broker(
+    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(throttles, "_SWEEP_FACTOR", 10**9)
+    at_ticks(cluster, {3: lambda: cluster.settings.pop("1"), 4: lambda: cluster.settings.pop("2")})
+    evidence = await cluster.run(cluster.plan(OFF_ONE))
+    assert len(evidence.notes) == 1
+    assert not any(report.startswith("Paused") for report in cluster.reports)
+
+
+@pytest.mark.parametrize(("limit", "used"), [(0.85, 86), (1.0, 99)])
+async def test_moves_to_a_disk_that_fills_up_are_cancelled(
+    cluster: MovingCluster, limit: float, used: int
+) -> None:
+    at_ticks(cluster, {3: lambda: cluster.other_bytes.update({3: used * SIZE})})
+    evidence = await cluster.run(cluster.plan(OFF_ONE, ((1, 2), (4, 2))), replace(SETTINGS, limit=limit))
+    assert [cluster.row(key).replicas for key in (FIRST, SECOND)] == [(1, 2), (4, 2)]
+    assert evidence.notes[0].startswith("Skipped orders-0: the disk of broker 3")
+    assert any(report.startswith("Cancelling the reassignment of orders-0") for report in cluster.reports)
+
+
+@pytest.mark.parametrize(("full", "replicas"), [("/a", (1, 2)), ("/b", (3, 2))])
+async def test_only_the_directory_of_the_new_replica_counts(
+    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch, full: str, replicas: tuple[int, ...]
+) -> None:
+    def describe(*_: object) -> Mapping[str, Any]:
+        held = {"/a": [{"partition_index": 0, "partition_size": 1}], "/b": []}
+        free = dict.fromkeys(held, 90) | ({full: 5} if cluster.copying else {})
+        return {
+            "results": [
+                {
+                    "log_dir": path,
+                    "topics": [{"name": "orders", "partitions": rows}],
+                    "total_bytes": 100,
+                    "usable_bytes": free[path],
+                }
+                for path, rows in held.items()
+            ]
+        }
+
+    monkeypatch.setattr(cluster, "_describe_log_dirs", describe)
+    await cluster.run(cluster.plan(OFF_ONE))
+    assert cluster.row(FIRST).replicas == replicas
+
+
+async def test_cancelling_all_moves_stops_the_run_until_it_is_resumed(cluster: MovingCluster) -> None:
+    def cancel_all() -> None:
+        for key in list(cluster.copying):
+            cluster.reassign(key, None)
+
+    at_ticks(cluster, {3: cancel_all})
+    evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
+    assert (evidence.is_seen, cluster.copying, len(saved(cluster).remaining)) == (False, {}, 3)
+    assert {row.replicas for row in cluster.topics["orders"].partitions} == {(1, 2)}
+    assert (await run_moves(cluster.context, saved(cluster))).done == "Reassigned 3 partitions."
+
+
+async def test_cancelling_one_of_several_moves_skips_only_that_one(cluster: MovingCluster) -> None:
+    at_ticks(cluster, {3: lambda: cluster.reassign(FIRST, None)})
+    evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
+    assert evidence.notes == ("Skipped orders-0: someone else cancelled the reassignment.",)
+    assert [cluster.row(key).replicas for key in (FIRST, SECOND, THIRD)] == [(1, 2), (3, 2), (3, 2)]
+
+
+@pytest.mark.parametrize("isr", [(1, 2), (1,)])
+async def test_a_resume_overrules_an_earlier_cancellation(
+    cluster: MovingCluster, isr: tuple[int, ...]
+) -> None:
+    moves = cluster.plan(OFF_ONE)
+    cluster.edit(FIRST, isr=isr)
+    at_ticks(cluster, {3: kill})
+    with pytest.raises(KilledError):
+        await cluster.run(moves)
+    cluster.reassign(FIRST, None)
+    evidence = await run_moves(cluster.context, saved(cluster))
+    assert (evidence.notes, cluster.row(FIRST).replicas) == ((), (3, 2))
+
+
+async def test_giving_up_restores_the_order_or_says_how_to(cluster: MovingCluster) -> None:
+    at_ticks(cluster, {2: kill})
+    with pytest.raises(KilledError):
+        await cluster.run(cluster.plan(OFF_ONE, OFF_ONE))
+    cluster.edit(FIRST, leader=2)
+    cluster.edit(SECOND, isr=(1,))
+    cluster.wait_s = 10
+    evidence = await abandon_moves(cluster.context, saved(cluster))
+    assert (cluster.row(FIRST).replicas, cluster.row(FIRST).leader, cluster.copying) == ((1, 2), 1, {})
+    assert evidence.notes[0].endswith("ktui partition reassign --assignment orders:1=1:2")
+
+
+async def test_a_drain_continues_when_its_broker_dies_and_lists_what_remains(cluster: MovingCluster) -> None:
+    def die() -> None:
+        cluster.stop(1)
+        cluster.edit(FIRST, leader=-1)
+        for key in (SECOND, THIRD):
+            cluster.edit(key, leader=2, isr=(2,))
+
+    moves = cluster.plan(((1,), (3,)), OFF_ONE, OFF_ONE)
+    journal = MoveJournal.create(cluster.state_folder, cluster.cluster_id, moves, ONE_AT_A_TIME)
+    at_ticks(cluster, {2: kill, 4: die})
+    with pytest.raises(KilledError):
+        await run_moves(cluster.context, replace(journal, drained_broker=1, is_full_drain=True))
+    evidence = await run_moves(cluster.context, saved(cluster))
+    assert [cluster.row(key).replicas for key in (FIRST, SECOND, THIRD)] == [(1,), (3, 2), (3, 2)]
+    assert (evidence.is_whole, set(cluster.throttles), cluster.journal()) == (False, {"1"}, None)
+    assert "still has 1 replica (orders-0)" in evidence.notes[-1]
+
+
+async def test_the_rollback_file_omits_deleted_and_recreated_topics(cluster: MovingCluster) -> None:
+    def interfere(key: tuple[str, int]) -> None:
+        if key == FIRST:
+            del cluster.topics["deleted"]
+            cluster.put("recreated", ((1, 2, 3),), topic_id=SECOND_ID)
+
+    cluster.on_start = interfere
+    moves = [cluster.plan(OFF_ONE, topic=name)[0] for name in ("deleted", "orders", "recreated")]
+    evidence = await cluster.run(moves, ONE_AT_A_TIME)
+    assert evidence.rollback_path is not None
+    assert read_reassignment_file(evidence.rollback_path) == {FIRST: (1, 2)}
+    assert evidence.rollback_options == ("--throttle", "5000", "--max-moves", "1", "--limit", "85")
+
+
+async def test_an_outage_is_one_pause_although_its_errors_vary(
+    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def fail() -> None:
+        raise NoResponseError(f"no response from broker{cluster.ticks}:9092")
+
+    monkeypatch.setattr(runner, "_FAILURE_FACTOR", 10**9)
+    at_ticks(cluster, dict.fromkeys(range(2, 6), fail))
+    await cluster.run(cluster.plan(OFF_ONE))
+    assert len({report for report in cluster.reports if report.startswith("Paused")}) == 1
