@@ -26,6 +26,7 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
 from ktui.adapters.changes.operations.create_acls import CreateAcls
 from ktui.adapters.changes.operations.fence_producer import FenceProducer
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
 from ktui.adapters.client.connections.codec import ApiKey, _kio_codec
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -363,6 +364,32 @@ def test_a_live_transaction_cannot_be_aborted_but_its_producer_can_be_fenced(kaf
         producer.commit_transaction(SERVER_PATIENCE_S)
     assert caught.value.args[0].code() == KafkaError._FENCED
     assert [kafka.first_committed_value(topic, partition) for partition in (0, 1)] == [b"later", b"later"]
+
+
+def test_a_producer_can_be_fenced_without_harming_its_replacement(
+    kafka: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    topic, producers, pause = kafka.topic([1]), list[Producer](), WaitPolicy.pause
+
+    def start(value: bytes) -> None:
+        producer = Producer({"bootstrap.servers": kafka.servers, "transactional.id": topic, "log_level": 0})
+        producers.append(producer)
+        producer.init_transactions(SERVER_PATIENCE_S)
+        producer.begin_transaction()
+        producer.produce(topic, value)
+        assert producer.flush(SERVER_PATIENCE_S) == 0
+
+    async def restart_and_pause(policy: WaitPolicy, deadline: float) -> bool:
+        if len(producers) == 1:
+            await asyncio.to_thread(start, b"new")
+        return await pause(policy, deadline)
+
+    start(b"old")
+    monkeypatch.setattr(WaitPolicy, "pause", restart_and_pause)
+    code, message = kafka.change(FenceProducer(topic))
+    assert code == 0, message
+    producers[1].commit_transaction(SERVER_PATIENCE_S)
+    assert kafka.first_committed_value(topic, 0) == b"new"
 
 
 def test_a_live_transaction_whose_id_is_hidden_is_unknown_although_kafka_calls_it_hanging(

@@ -216,6 +216,17 @@ def test_hot_keys_need_read_but_not_the_topic_configs(guest: Guest) -> None:
     assert (found["null_key_share"], found["max_message_bytes"], found["compacted"]) == (1, None, None)
 
 
+def test_keys_are_produced_without_read_unless_the_partitioner_is_inferred(guest: Guest) -> None:
+    guest.secured.client.create("write-only", 2, 1)
+    write(guest.secured, "write-only")
+    guest.rights.set({RequiredPermission(AclOperation.WRITE, ResourceKind.TOPIC)})
+    words = ("produce", "write-only", "--key", "k")
+    code, out, errors = guest.run(*words, typed="v\n")
+    assert (code, out.startswith("Wrote 1 record")) == (0, True), errors
+    code, _, errors = guest.run(*words, "--partitioner", "auto", typed="v\n")
+    assert (code, "requires Read" in errors) == (2, True), errors
+
+
 def test_a_group_on_a_hidden_topic_is_not_said_to_keep_up(guest: Guest) -> None:
     guest.rights.set({DESCRIBE_GROUP})
     code, out, said = guest.run("group", "describe", GROUP, "--json")
