@@ -122,8 +122,7 @@ class _Alias:
         target = owner if instance is None else instance
         if overriders := self._overriders(owner):
             # This is `super().old_name` in an override, which the new name would lead back to.
-            inherited = super(overriders[-1], target)  # type: ignore[arg-type]
-            return getattr(inherited, self._new_name)
+            return getattr(super(overriders[-1], target), self._new_name)
         return getattr(target, self._new_name)
 
     def __set__(self, instance: object, value: object) -> None:
