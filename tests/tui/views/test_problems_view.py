@@ -70,11 +70,11 @@ async def test_every_kind_has_a_row_and_enter_goes_to_what_it_is_about() -> None
         ui.feed.give(groups=view(listed("billing"), details={"billing": late}))
         await ui.press("5")
         for title in ("broker 2 is missing", "no active controller"):
-            assert ui.line_with(title).split()[0] == "✕"
+            assert next(line for line in ui.lines[2:] if title in line).lstrip("▌ ")[0] == "✕"
         await ui.press("enter")
-        assert ui.app.page_stack.here == Location("broker", 2)
-        await ui.press("5", "down", "enter")
         assert ui.app.page_stack.here.screen == "quorum"
+        await ui.press("5", "down", "enter")
+        assert ui.app.page_stack.here == Location("broker", 2)
 
 
 async def test_not_now_colours_nothing_and_is_taken_back_by_the_same_key() -> None:
