@@ -25,6 +25,8 @@ class Candidate:
     """The replica's own log end offset, or None if it could not be read."""
     error: str = field(default="", compare=False)
     """The reason why the end offset could not be read."""
+    last_epoch: int | None = field(default=None, compare=False)
+    """The leader epoch of the log's last batch, or None if it is unknown. It is read only to compare replicas."""
 
 
 @frozen
@@ -39,6 +41,14 @@ class OfflinePartition:
     """The brokers that hold every committed record: the last ISR, or else the eligible leader replicas (ELR)."""
     last_leader: int | None = None
     """The last known leader, which the controller prefers once the ISR and the ELR are both empty."""
+    is_elr: bool = False
+    """Whether `in_sync` is the ELR, from which Kafka removes a broker that registers after an unclean shutdown."""
+
+    @property
+    def needed_after_crash(self) -> tuple[int, ...]:
+        """Return the brokers that must all return if no member of the ELR shut down cleanly."""
+        last_leader = () if self.last_leader is None else (self.last_leader,)
+        return tuple(sorted({*self.in_sync, *last_leader})) if self.is_elr else ()
 
     @property
     def winner(self) -> Candidate | None:
@@ -52,6 +62,21 @@ class OfflinePartition:
         """Return the live replica with the longest readable log, or None if no log could be read."""
         readable = (candidate for candidate in self.candidates if candidate.end_offset is not None)
         return max(readable, key=lambda candidate: candidate.end_offset or 0, default=None)
+
+    @property
+    def most_recent(self) -> Candidate | None:
+        """Return the live replica with the most committed records, or None unless all logs can be compared.
+
+        As in KIP-966, the last batch's epoch counts first. A former leader's log can be longer, but end with
+        uncommitted records that its successor has replaced.
+        """
+        if any(candidate.last_epoch is None for candidate in self.candidates):
+            return None
+        return max(
+            self.candidates,
+            key=lambda one: (one.last_epoch, one.end_offset, one == self.winner),
+            default=None,
+        )
 
 
 @frozen

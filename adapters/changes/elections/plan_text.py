@@ -35,7 +35,12 @@ def plan_facts(topic: str, forecasts: Sequence[ElectionForecast]) -> Iterator[st
 
 def _format_candidate(candidate: Candidate) -> str:
     end = "unknown" if candidate.end_offset is None else f"{candidate.end_offset:,}"
-    return f"{end} on broker {candidate.broker}"
+    epoch = (
+        f" (epoch {candidate.last_epoch})"
+        if candidate.end_offset and candidate.last_epoch is not None
+        else ""
+    )
+    return f"{end} on broker {candidate.broker}{epoch}"
 
 
 def describe_loss(forecast: ElectionForecast) -> str:
@@ -46,9 +51,9 @@ def describe_loss(forecast: ElectionForecast) -> str:
     if forecast.new_end is None:
         return "unknown (the new leader's end offset cannot be read)"
     if lost is None and known == forecast.new_end and forecast.basis is LossBasis.OBSERVED:
-        return f"unknown (none, unless records were written after ktui saw end offset {known:,})"
+        return f"unknown (none, unless the log has diverged or grew after ktui saw end offset {known:,})"
     if lost is None:
-        return f"unknown (any records from offset {forecast.new_end:,} on)"
+        return f"unknown (any records from offset {forecast.new_end:,} on, and earlier ones if the log has diverged)"
     if forecast.basis is LossBasis.COMMITTED:
         group = next(iter(forecast.groups_past_end))
         return f"at least {format_count(lost, 'offset')}, if the commit of group {group} ({known:,}) is valid"
@@ -58,7 +63,7 @@ def describe_loss(forecast: ElectionForecast) -> str:
 def plan_warnings(
     topic: str, forecasts: Sequence[ElectionForecast], *, knows_all_groups: bool
 ) -> Iterator[str]:
-    """Yield the warnings of a plan, starting with the alternative that loses nothing."""
+    """Yield the warnings of a plan, starting with the safer alternative."""
     electable = [forecast for forecast in forecasts if forecast.leader is not None]
     yield f"This is a last resort. {recovery_advice([forecast.partition for forecast in forecasts])}"
     yield f"Records that a new leader lacks are lost permanently. {total_loss(electable)}"
@@ -74,21 +79,31 @@ def plan_warnings(
 
 def recovery_advice(partitions: Sequence[OfflinePartition]) -> str:
     """Return the sentences that name the brokers whose return would restore the partitions."""
-    by_advice: dict[tuple[tuple[int, ...], bool], list[int]] = {}
-    for partition in partitions:
-        last_leader = () if partition.last_leader is None else (partition.last_leader,)
-        key = (partition.in_sync or last_leader, bool(partition.in_sync))
-        by_advice.setdefault(key, []).append(partition.index)
-    sentences = []
-    for (brokers, is_lossless), indexes in by_advice.items():
-        which, choice = format_partitions(indexes), " or ".join(map(str, brokers))
-        if is_lossless:
-            sentences.append(f"Bringing back broker {choice} with its data restores {which} without loss.")
-        elif brokers:
-            sentences.append(f"Broker {choice} led {which} last, and should have the most records.")
-        else:
-            sentences.append(f"No broker is known to hold all records of {which}.")
-    return " ".join(_limited(sentences))
+    alike: dict[object, list[OfflinePartition]] = {}
+    for one in partitions:
+        alike.setdefault((one.in_sync, one.last_leader, one.is_elr), []).append(one)
+    texts = [
+        _recovery_text(group[0], format_partitions(one.index for one in group)) for group in alike.values()
+    ]
+    return " ".join(_limited(texts))
+
+
+def _recovery_text(partition: OfflinePartition, which: str) -> str:
+    """Return the advice for the partitions named in `which`, which all wait for the same brokers."""
+    if not partition.in_sync:
+        if partition.last_leader is None:
+            return f"No broker is known to hold all records of {which}."
+        return f"Broker {partition.last_leader} led {which} last, and should have the most records."
+    restores = (
+        f"Bringing back broker {' or '.join(map(str, partition.in_sync))} with its data restores {which}"
+    )
+    if len(partition.needed_after_crash) > 1:
+        return (
+            f"{restores} without loss only if that broker shut down cleanly. After a crash, "
+            f"{_format_brokers(partition.needed_after_crash)} must return. Kafka then elects the last leader, "
+            "which may have lost unflushed records."
+        )
+    return f"{restores} without loss. If its host crashed, though, unflushed records may be gone."
 
 
 def total_loss(forecasts: Sequence[ElectionForecast]) -> str:
@@ -106,23 +121,42 @@ def total_loss(forecasts: Sequence[ElectionForecast]) -> str:
 
 
 def _candidate_warnings(topic: str, forecast: ElectionForecast) -> Iterator[str]:
-    """Warn if Kafka will skip a longer log, or if a replica's end offset is unknown."""
-    partition, leader, longest = forecast.partition, forecast.leader, forecast.partition.longest
+    """Warn if Kafka will skip a more recent or a longer log, or if a replica's end offset is unknown."""
+    partition = forecast.partition
     name = f"{topic}-{partition.index}"
-    if leader and longest and leader.end_offset is not None:
-        ahead = (longest.end_offset or 0) - leader.end_offset
-        if ahead > 0:
-            brokers = [candidate.broker for candidate in partition.candidates]
-            earlier = dict.fromkeys((leader.broker, *brokers[: brokers.index(longest.broker)]))
-            yield (
-                f"{name}: broker {longest.broker} has {format_count(ahead, 'more offset')} than broker "
-                f"{leader.broker}, but Kafka goes by assignment order, not by log length. To elect broker "
-                f"{longest.broker}, first stop broker{'s' if len(earlier) > 1 else ''} "
-                f"{' and '.join(map(str, earlier))}, if `ktui broker safe-to-stop` allows it."
-            )
+    if forecast.leader and (comparison := _compare_logs(partition, forecast.leader)):
+        yield f"{name}: {comparison}"
     for candidate in partition.candidates:
         if candidate.end_offset is None:
             yield f"{name}: cannot read the end offset on broker {candidate.broker}: {candidate.error}."
+
+
+def _compare_logs(partition: OfflinePartition, leader: Candidate) -> str | None:
+    """Describe the log that looks better than the leader's, if any. Only the epochs can justify stopping a broker."""
+    best = partition.most_recent
+    other = partition.longest if best in (None, leader) else best
+    if other is None or other.end_offset is None or leader.end_offset is None:
+        return None
+    ahead = other.end_offset - leader.end_offset
+    longer = f"broker {other.broker} has {format_count(ahead, 'more offset')} than broker {leader.broker}"
+    if best is None:
+        reason = "Comparing them needs the leader epoch of every log, and so Read on the topic and Kafka 2.7."
+        return f"{longer}, but a longer log may have diverged. {reason}" if ahead > 0 else None
+    if best == leader:
+        reason = f"but its log has diverged in an older epoch. Broker {leader.broker} is the better leader."
+        return f"{longer}, {reason}" if ahead > 0 else None
+    newer = f"the log of broker {leader.broker} has diverged, and broker {best.broker} has the newer records"
+    brokers = [candidate.broker for candidate in partition.candidates]
+    earlier = [*dict.fromkeys((leader.broker, *brokers[: brokers.index(best.broker)]))]
+    return (
+        f"{longer if ahead > 0 else newer}, but Kafka goes by assignment order. To elect broker {best.broker}, "
+        f"first stop {_format_brokers(earlier)}, if `ktui broker safe-to-stop` allows it. Then elect only this "
+        "partition."
+    )
+
+
+def _format_brokers(brokers: Sequence[int]) -> str:
+    return f"broker{'s' if len(brokers) > 1 else ''} {' and '.join(map(str, brokers))}"
 
 
 def group_warnings(topic: str, forecasts: Sequence[ElectionForecast]) -> Iterator[str]:

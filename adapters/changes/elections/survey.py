@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.elections.forecast import Candidate, OfflinePartition
-from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.replica_epochs import last_batch_epochs
 from ktui.adapters.client.requests.topic_partitions import ElrPartition, describe_topic_partitions
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
@@ -24,6 +26,7 @@ from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.frozen import frozen
 
 _GROUP_SCAN_TIMEOUT_S: Final = 10.0
+_EPOCH_SEARCH_TIMEOUT_S: Final = 10.0
 
 
 @frozen
@@ -64,7 +67,37 @@ def _offline_partition(
     candidates = tuple(by_broker[b][row.index] for b in row.replicas if row.index in by_broker.get(b, ()))
     in_sync = row.isr or (elr.eligible if elr else None) or ()
     last_leader = elr.last_known[0] if elr and len(elr.last_known) == 1 else None
-    return OfflinePartition(row.index, row.leader_epoch, candidates, tuple(sorted(in_sync)), last_leader)
+    is_elr = bool(in_sync) and not row.isr
+    return OfflinePartition(
+        row.index, row.leader_epoch, candidates, tuple(sorted(in_sync)), last_leader, is_elr
+    )
+
+
+async def with_last_epochs(
+    admin: AdminClient, topic: str, partitions: Sequence[OfflinePartition]
+) -> tuple[OfflinePartition, ...]:
+    """Add the epoch of each candidate's last batch, where there are several candidates and it can be read."""
+    ends: dict[int, dict[int, int]] = {}
+    for partition in partitions:
+        for candidate in partition.candidates:
+            if len(partition.candidates) > 1 and candidate.end_offset is not None:
+                ends.setdefault(candidate.broker, {})[partition.index] = candidate.end_offset
+
+    async def read(broker: int) -> Mapping[int, int]:
+        highest = max(partition.leader_epoch for partition in partitions)
+        search = partial(last_batch_epochs, topic=topic, ends=ends[broker], highest=highest)
+        reading = admin.client.on_broker(ApiKey.FETCH, broker, search)
+        return unknown_to_none(await best_effort(reading, within_s=_EPOCH_SEARCH_TIMEOUT_S)) or {}
+
+    epochs = dict(zip(ends, await asyncio.gather(*map(read, ends)), strict=True))
+
+    def with_epoch(candidate: Candidate, index: int) -> Candidate:
+        return replace(candidate, last_epoch=epochs.get(candidate.broker, {}).get(index))
+
+    return tuple(
+        replace(one, candidates=tuple(with_epoch(candidate, one.index) for candidate in one.candidates))
+        for one in partitions
+    )
 
 
 async def _read_eligible_leaders(admin: AdminClient, topic: str) -> Mapping[int, ElrPartition]:

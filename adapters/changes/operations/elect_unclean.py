@@ -18,7 +18,12 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.elections import plan_text
 from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
-from ktui.adapters.changes.elections.survey import read_candidates, read_commits, survey_offline_partitions
+from ktui.adapters.changes.elections.survey import (
+    read_candidates,
+    read_commits,
+    survey_offline_partitions,
+    with_last_epochs,
+)
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
@@ -107,6 +112,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
             advice = plan_text.recovery_advice(offline)
             text = f"No leader can be elected for {topic.name}: no replica is live. {advice}"
             raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
+        offline = await with_last_epochs(context.admin, topic.name, offline)
         commits = await read_commits(context.admin, topic.name, [partition.index for partition in offline])
         observed = {} if change.observed is None else change.observed.valid_for(topic)
         forecasts = tuple(
@@ -292,10 +298,12 @@ def forecast_documents(change: ElectUnclean) -> list[dict[str, object]]:
                 {"broker": candidate.broker, "end_offset": candidate.end_offset}
                 for candidate in forecast.partition.candidates
             ],
+            "best_candidate": best.broker if (best := forecast.partition.most_recent) else None,
             "last_known_end_offset": forecast.last_known_end,
             "last_known_from": forecast.basis,
             "records_lost": forecast.records_lost,
             "lossless_brokers": list(forecast.partition.in_sync),
+            "needed_after_crash": list(forecast.partition.needed_after_crash),
             "groups_past_end": [
                 {"group": group, "offset": offset} for group, offset in forecast.groups_past_end.items()
             ],

@@ -99,11 +99,51 @@ async def test_no_plan_is_made_while_the_in_sync_broker_is_shutting_down(
 
 
 def test_the_plan_names_the_longer_log_and_the_groups_past_the_end() -> None:
-    forecast = ElectionForecast(THREE, THREE.winner, None, {"ahead": 25, "caught-up": 10})
+    partition = replace(THREE, candidates=tuple(replace(one, last_epoch=4) for one in THREE.candidates))
+    forecast = ElectionForecast(partition, partition.winner, None, {"ahead": 25, "caught-up": 10})
     text = " ".join(plan_text.plan_warnings("orders", [forecast], knows_all_groups=True))
     assert "broker 2 has 20 more offsets than broker 3" in text
     assert "first stop brokers 3 and 1, if `ktui broker safe-to-stop` allows it." in text
     assert "past the new end (10): ahead at 25." in text
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "advises_a_stop", "mentions_divergence"),
+    [
+        ((150, 1), (200, 0), False, True),
+        ((150, None), (200, None), False, True),
+        ((150, None), (200, 3), False, True),
+        ((200, 0), (150, 1), True, True),
+        ((150, 0), (150, 1), True, True),
+        ((150, 1), (200, 1), True, False),
+        ((150, 1), (150, 1), False, False),
+    ],
+)
+def test_logs_rank_by_epoch_before_length(
+    first: tuple[int, int | None],
+    second: tuple[int, int | None],
+    advises_a_stop: bool,
+    mentions_divergence: bool,
+) -> None:
+    logs = (
+        Candidate(broker, end, last_epoch=epoch) for broker, (end, epoch) in enumerate((first, second), 1)
+    )
+    partition = replace(THREE, candidates=tuple(logs))
+    forecast = ElectionForecast(partition, partition.winner)
+    text = " ".join(plan_text.plan_warnings("orders", [forecast], knows_all_groups=True))
+    assert ("first stop" in text, "diverged" in text) == (advises_a_stop, mentions_divergence)
+
+
+@pytest.mark.parametrize(
+    ("in_sync", "is_elr", "needs_both"),
+    [((1, 2), True, True), ((2,), True, True), ((1,), True, False), ((1, 2), False, False)],
+)
+def test_a_crash_needs_the_whole_elr_and_the_last_leader(
+    in_sync: tuple[int, ...], is_elr: bool, needs_both: bool
+) -> None:
+    advice = plan_text.recovery_advice([replace(THREE, in_sync=in_sync, last_leader=1, is_elr=is_elr)])
+    assert ("brokers 1 and 2 must return" in advice) == needs_both
+    assert "unflushed" in advice
 
 
 async def test_the_outcome_reports_the_loss(admin: FakeAdmin, operator_of: Executors) -> None:
