@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
@@ -38,13 +39,16 @@ async def fetch_configured_controllers(state: PollState) -> ConfiguredController
         except AdapterError as failure:
             error = failure
             continue
-        texts = {name: value.value or "" for name, value in values.items()}
-        found = ConfiguredControllers(
-            parse_voters(texts.get(_VOTERS, "")), _parse_addresses_or_empty(texts.get(_BOOTSTRAP, ""))
-        )
+        found = configured_controllers(values)
         if found.by_id or found.others:
             return found
     raise error
+
+
+def configured_controllers(configs: Mapping[str, ConfigValue]) -> ConfiguredControllers:
+    """Return the controllers' addresses in a broker's configs."""
+    voters, bootstrap = (configs[key].value if key in configs else None for key in (_VOTERS, _BOOTSTRAP))
+    return ConfiguredControllers(parse_voters(voters or ""), _parse_addresses_or_empty(bootstrap or ""))
 
 
 def _candidate_brokers(state: PollState) -> Iterator[int]:

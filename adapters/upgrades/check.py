@@ -15,9 +15,13 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.topic_settings import fetch_topic_overrides
+from ktui.adapters.client.requests.update_features import update_features
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
@@ -61,9 +65,10 @@ class UpgradeCheck:
 
     async def read_nodes(self) -> UpgradeFacts:
         """Return the facts about the brokers and controllers only. Raises AdapterError if no broker responds."""
-        return await NodeReader(
-            self._client, self._controller_client, self._config.bootstrap_controllers
-        ).read()
+        return await self._node_reader().read()
+
+    def _node_reader(self) -> NodeReader:
+        return NodeReader(self._client, self._controller_client, self._config.bootstrap_controllers)
 
     async def run(
         self, snapshot: ClusterSnapshot, target: Release, format_command: FormatCommand
@@ -73,6 +78,8 @@ class UpgradeCheck:
         facts = replace(
             await self.read_nodes(), snapshot=snapshot, reads_zookeeper=self._zookeeper is not None
         )
+        if facts.is_migration_unconfirmed and Evidence.QUORUM not in facts.gaps:
+            facts = replace(facts, is_migration_running=await self._is_migration_running(facts))
         needed = {evidence for rule, _ in applicable_rules(facts, target) for evidence in rule.needs}
         readers: Mapping[Evidence, Callable[[UpgradeFacts], Awaitable[UpgradeFacts]]] = {
             Evidence.ZOOKEEPER: self._read_zookeeper,
@@ -89,14 +96,39 @@ class UpgradeCheck:
                 facts = _with_gap(facts, evidence, str(error))
         return await asyncio.to_thread(build_report, facts, target, format_command)
 
+    async def _is_migration_running(self, facts: UpgradeFacts) -> bool | None:
+        """Have the controller validate the current `metadata.version`, which it refuses during a migration."""
+        levels, timeout_s = {METADATA_VERSION: facts.finalized[METADATA_VERSION]}, self._config.timeout_s
+        validate = partial(update_features, levels=levels, validate_only=True, timeout_s=timeout_s)
+        describe = partial(describe_cluster, include_operations=True)
+        try:
+            cluster = await self._client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)
+            if AclOperation.ALTER not in (cluster.operations or ()):
+                return None
+            result = await self._client.on_controller(validate, timeout_s)
+        except AdapterError:
+            return None
+        if "ZK migration is in progress" in (result.message or ""):  # This has no error code of its own.
+            return True
+        return None if result.code else False
+
     async def _read_zookeeper(self, facts: UpgradeFacts) -> UpgradeFacts:
         if self._zookeeper is None:
             return facts
         try:
             async with asyncio.timeout(self._config.timeout_s):
-                return replace(facts, migration_znode=await self._zookeeper.migration_znode())
+                znode = await self._zookeeper.migration_znode()
+                is_claimed = await self._zookeeper.is_claimed_by_kraft()
         except TimeoutError:
             return _with_gap(facts, Evidence.ZOOKEEPER, "the request timed out")
+        facts = replace(facts, migration_znode=znode, is_claimed_by_kraft=is_claimed)
+        if not is_claimed or facts.zookeeper_brokers != facts.brokers or Evidence.QUORUM in facts.gaps:
+            return facts
+        try:
+            response = await self._node_reader().describe_quorum_directly(facts.brokers)
+        except AdapterError as error:
+            return _with_gap(facts, Evidence.QUORUM, str(error))
+        return replace(facts, quorum=response.quorum)
 
     async def _verify_topic_list(self, facts: UpgradeFacts) -> UpgradeFacts:
         """Record a gap unless the snapshot has every topic. Kafka silently omits those that may not be described."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Final
 
@@ -12,7 +13,6 @@ from ktui.adapters.cluster.model import MIN_ISR, BrokerState, Mode
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.upgrades.facts import Node, UpgradeFacts
 from ktui.adapters.upgrades.findings import Detector, Match
 from ktui.adapters.upgrades.levels import (
@@ -25,8 +25,8 @@ from ktui.adapters.upgrades.levels import (
     pending_updates,
     protocol_level,
 )
-from ktui.adapters.upgrades.route import has_migration_started, is_metadata_copied, remaining_steps
-from ktui.adapters.zookeeper.decode import parse_migration_node
+from ktui.adapters.upgrades.migration_znode import znode_fault
+from ktui.adapters.upgrades.route import Step, has_migration_started, is_metadata_copied, remaining_steps
 from ktui.frozen import frozen
 
 ConfigTest = Callable[[ConfigValue], bool]
@@ -41,6 +41,12 @@ _MIN_JBOD_LEVEL: Final = 17
 """3.7-IV2, which introduced multiple log directories in KRaft."""
 _FIRST_WITH_TIMESTAMP_LIMIT: Final = Release(3, 6)
 _JWKS_URL: Final = "sasl.oauthbearer.jwks.endpoint.url"
+_CONTROLLER_DEFAULTS: Final = {
+    "default.replication.factor": "1", "num.partitions": "1", "delete.topic.enable": "true",
+    "auto.leader.rebalance.enable": "true", "leader.imbalance.check.interval.seconds": "300",
+    "unclean.leader.election.enable": "false",
+}  # fmt: skip
+"""The broker settings that KRaft takes from the active controller's file, with their defaults."""
 _MAX_SHOWN_VALUE: Final = 80
 _MAX_LISTED_TOPICS: Final = 3
 _LOWEST_REQUEST_VERSIONS: Final = {
@@ -92,17 +98,63 @@ class BrokerSetting:
                     and any(fnmatchcase(key, pattern) for pattern in self.patterns)
                     and self.when(config)
                 ):
-                    is_own = config.source is ConfigSource.BROKER
-                    owner = ("--broker", str(broker.id)) if is_own else ("--broker-defaults",)
-                    command = _config_command(owner, key) if self.deletes and config.source in DYNAMIC else ()
+                    command = _delete_command(broker, config) if self.deletes else ()
                     yield _node_match(broker, f"sets {_setting_text(config)}", command)
+
+
+@frozen
+class RejectedSetting:
+    """A detector of values with which a broker or controller does not start.
+
+    Kafka validates a node's file before it applies the dynamic configs, so an overridden value counts too.
+    """
+
+    patterns: tuple[str, ...]
+    when: ConfigTest
+    deletes: bool = True
+    """Whether deleting a dynamic value is the fix."""
+
+    def __call__(self, facts: UpgradeFacts, _: Release) -> Iterator[Match]:
+        for node in facts.nodes:
+            for config in _explicit_values(node):
+                if any(fnmatchcase(config.name, pattern) for pattern in self.patterns) and self.when(config):
+                    origin = {ConfigSource.STATIC: " in its file", ConfigSource.BROKER: " dynamically"}
+                    predicate = f"sets {_setting_text(config)}{origin.get(config.source, '')}"
+                    yield _node_match(node, predicate, _delete_command(node, config) if self.deletes else ())
+
+
+def _explicit_values(node: Node) -> Iterator[ConfigValue]:
+    """Yield every value that is set on a node, including those that another source overrides."""
+    for key, config in sorted(node.configs.items()):
+        values = {config.source: config.value} | {
+            one.source: one.value for one in config.synonyms if one.name == key
+        }
+        for source, value in values.items():
+            if source is not ConfigSource.DEFAULT:
+                yield replace(config, value=value, source=source)
+
+
+def _delete_command(node: Node, config: ConfigValue) -> tuple[str, ...]:
+    """Return the ktui arguments that delete a dynamic value, or none for a value in a file."""
+    owner = ("--broker", str(node.id)) if config.source is ConfigSource.BROKER else ("--broker-defaults",)
+    return _config_command(owner, config.name) if config.source in DYNAMIC else ()
 
 
 def below(limit: int) -> ConfigTest:
     """Return a test for an integer value that is less than `limit`."""
-    return lambda config: (
-        (config.value or "").removeprefix("-").isdecimal() and int(config.value or "") < limit
-    )
+    return lambda config: (value := _integer(config)) is not None and value < limit
+
+
+def above(limit: int) -> ConfigTest:
+    """Return a test for an integer value that is greater than `limit`."""
+    return lambda config: (value := _integer(config)) is not None and value > limit
+
+
+def _integer(config: ConfigValue) -> int | None:
+    try:
+        return int(config.value or "")
+    except ValueError:
+        return None
 
 
 def always(detail: str) -> Detector:
@@ -154,6 +206,19 @@ def unverifiable_controllers(facts: UpgradeFacts, target: Release) -> Iterable[M
     return unreachable_controllers(facts, target) if level < _MIN_CONTROLLER_REGISTRATION_LEVEL else ()
 
 
+def controllers_of_unknown_release(facts: UpgradeFacts, target: Release) -> Iterable[Match]:
+    """Return the unreachable controllers if the next step depends on whether they have been upgraded."""
+    is_next = remaining_steps(facts, target) == (Step.FINALIZE_FEATURES,)
+    is_open = _MIN_CONTROLLER_REGISTRATION_LEVEL <= facts.finalized.get(METADATA_VERSION, 0) < LEVELS[target]
+    return unreachable_controllers(facts, target) if is_next and is_open else ()
+
+
+def controllers_without_configs(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
+    for controller in facts.controllers:
+        if not controller.is_broker and not controller.configs:
+            yield _node_match(controller, "did not describe its configs")
+
+
 # The migration
 
 
@@ -185,7 +250,7 @@ def unsupported_log_dirs(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
     """Yield the brokers with several log directories, if the quorum's metadata version predates their support."""
     if facts.finalized.get(METADATA_VERSION, _MIN_JBOD_LEVEL) < _MIN_JBOD_LEVEL:
         for broker in facts.zookeeper_brokers:
-            if "," in (broker.value("log.dirs") or ""):
+            if "," in (broker.value("log.dirs") or "").strip(", "):
                 yield _node_match(broker, "has several log directories")
 
 
@@ -230,25 +295,29 @@ def brokers_in_zookeeper_mode(facts: UpgradeFacts, _: Release) -> Iterator[Match
 
 
 def unconfirmed_migration(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
-    """Yield a match if ktui was given ZooKeeper, and only an unreachable controller could still be using it."""
-    is_running = facts.zookeeper_brokers or any(node.versions.is_migrating for node in facts.controllers)
-    is_possible = facts.reads_zookeeper and facts.finalized.get(METADATA_VERSION, 0) <= LEVELS[BRIDGE]
-    if is_possible and not is_running and facts.unreachable_voters:
-        yield Match("ktui cannot ask every controller whether the migration from ZooKeeper is finalized")
+    if facts.is_migration_unconfirmed:
+        yield Match("ktui cannot ask every controller whether a migration from ZooKeeper is still running")
 
 
 def leftover_migration_znode(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
-    """Yield a match if `/migration` is unreadable, or records a copy although no KRaft controller is in charge."""
-    if facts.migration_znode is None or is_metadata_copied(facts):
-        return
-    try:
-        offset = parse_migration_node(facts.migration_znode).metadata_offset
-    except ProtocolError:
-        yield Match("the znode /migration is empty or malformed")
-    else:
-        # Once all brokers have the flag, the copy may simply have finished since the snapshot was taken.
-        if offset >= 0 and not all(broker.versions.is_migrating for broker in facts.brokers):
-            yield Match("the znode /migration is left over from an earlier migration")
+    if fault := znode_fault(facts):
+        yield Match(fault)
+
+
+def settings_missing_on_controllers(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
+    """Yield each value in the brokers' files that a controller lacks, or that an unread controller may lack."""
+    read = [controller for controller in facts.controllers if controller.configs]
+    for key, default in _CONTROLLER_DEFAULTS.items():
+        setters = (
+            broker for broker in reversed(facts.brokers) if _has_source(broker, key, ConfigSource.STATIC)
+        )
+        for value, broker in {broker.value(key): broker for broker in setters}.items():
+            if other := next((controller for controller in read if controller.value(key) != value), None):
+                yield _node_match(
+                    broker, f"sets {key}={value}, but {other.name} has {other.value(key) or default}"
+                )
+            elif value != default and len(read) < max(len(facts.voters), 1):
+                yield _node_match(broker, f"sets {key}={value}, but a controller's default is {default}")
 
 
 def zookeeper_not_read(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
@@ -280,6 +349,13 @@ def metadata_version_too_old(facts: UpgradeFacts, _: Release) -> Iterator[Match]
         yield Match(f"{METADATA_VERSION} is {level_text(METADATA_VERSION, level)}", command=command)
 
 
+def token_keys_not_renamed(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
+    old, new = "delegation.token.master.key", "delegation.token.secret.key"
+    for node in facts.nodes:
+        if _has_source(node, old, ConfigSource.STATIC) and not _has_source(node, new, ConfigSource.STATIC):
+            yield _node_match(node, f"sets only {old}")
+
+
 def future_timestamps(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
     for topic, partitions in sorted(facts.future_timestamps.items()):
         detail = f"topic {topic} has timestamps over an hour ahead in {_counted(partitions, 'partition')}"
@@ -290,11 +366,9 @@ def future_timestamps(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
 
 
 def jwks_without_claims(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
-    """Yield the brokers that validate OAuth tokens with a JWKS URL, but set no expected audience or issuer."""
-    for broker in facts.brokers:
-        overrides = (
-            config for config in broker.configs.values() if config.source is not ConfigSource.DEFAULT
-        )
+    """Yield the nodes that validate OAuth tokens with a JWKS URL, but set no expected audience or issuer."""
+    for node in facts.nodes:
+        overrides = (config for config in node.configs.values() if config.source is not ConfigSource.DEFAULT)
         keys = {config.name for config in overrides if config.value not in ("", "false")}
         for prefix in sorted(_prefixes(keys, _JWKS_URL)):
             for claim in ("audience", "issuer"):
@@ -303,7 +377,7 @@ def jwks_without_claims(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
                     keys, f"sasl.oauthbearer.allow.unverified.{claim}"
                 )
                 if not any(prefix.startswith(other) or other.startswith(prefix) for other in covered):
-                    yield _node_match(broker, f"has a JWKS URL but no {prefix}{required}")
+                    yield _node_match(node, f"has a JWKS URL but no {prefix}{required}")
 
 
 def _prefixes(keys: Iterable[str], name: str) -> set[str]:

@@ -10,12 +10,13 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION, ApiVersions, detect_mode
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode, Quorum
 from ktui.adapters.polling.releases import infer_release
-from ktui.adapters.upgrades.levels import Release, release_for_level
+from ktui.adapters.upgrades.levels import BRIDGE, LEVELS, Release, release_for_level
 from ktui.frozen import frozen
 
 _RELEASE: Final = re.compile(r"(\d+)\.(\d+)")
+_MIGRATION_LEVELS: Final = range(LEVELS[Release(3, 4)], LEVELS[BRIDGE] + 1)
 
 
 class Evidence(StrEnum):
@@ -108,6 +109,12 @@ class UpgradeFacts:
     failed_log_dirs: Mapping[int, tuple[str, ...]] = field(default_factory=dict)
     reads_zookeeper: bool = False
     migration_znode: bytes | None = None
+    is_claimed_by_kraft: bool | None = None
+    """Whether a KRaft controller held `/controller` after `migration_znode` was read."""
+    quorum: Quorum | None = None
+    """The quorum after `migration_znode` was read, so that a valid znode cannot be ahead of it."""
+    is_migration_running: bool | None = None
+    """The active controller's own report, which is requested through a broker if a controller is unreachable."""
     requests: Mapping[int, frozenset[ClientRequests]] = field(default_factory=dict)
     """The served request versions, for the brokers whose metrics report them."""
 
@@ -127,6 +134,15 @@ class UpgradeFacts:
     def unreachable_voters(self) -> frozenset[int]:
         """Return the controllers that ktui could not query directly."""
         return self.voters - {node.id for node in self.controllers}
+
+    @property
+    def is_migration_unconfirmed(self) -> bool:
+        """Return whether an unreachable controller could still be migrating, and nothing shows whether it is."""
+        is_visible = self.zookeeper_brokers or any(node.versions.is_migrating for node in self.controllers)
+        is_possible = (
+            bool(self.unreachable_voters) and self.finalized.get(METADATA_VERSION, 0) in _MIGRATION_LEVELS
+        )
+        return is_possible and not is_visible and self.is_migration_running is None
 
     @property
     def oldest_release(self) -> Release:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -14,13 +15,19 @@ from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.broker_configs import describe_broker_config_entries
 from ktui.adapters.client.requests.config_values import config_values, decode_config_source
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
-from ktui.adapters.client.requests.describe_quorum import describe_quorum
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import MIN_ISR, Mode
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError, WrongClusterError
-from ktui.adapters.polling.configured_controllers import parse_voters
+from ktui.adapters.common.errors import (
+    AdapterError,
+    NoResponseError,
+    NotSupportedError,
+    RequestError,
+    WrongClusterError,
+)
+from ktui.adapters.polling.configured_controllers import configured_controllers
 from ktui.adapters.upgrades.facts import Evidence, Node, UpgradeFacts
 
 CONTROLLER_TIMEOUT_S: Final = 3.0
@@ -55,7 +62,7 @@ class NodeReader:
             )
         voters, lagging = await self._read_voters(brokers)
         combined = {broker.id for broker in brokers if broker.mode is Mode.KRAFT and broker.id in voters}
-        controllers = await self._read_controllers(voters, combined)
+        controllers = await self._read_controllers(voters, combined, self._entry_points(brokers))
         return UpgradeFacts(
             nodes=(
                 *(replace(broker, is_controller=broker.id in combined) for broker in brokers),
@@ -84,18 +91,45 @@ class NodeReader:
             self._gaps.setdefault(Evidence.BROKER_CONFIGS, f"broker {broker}: {error}")
             return node
 
-    async def _read_voters(self, brokers: Sequence[Node]) -> tuple[dict[int, Address | None], frozenset[int]]:
+    async def describe_quorum_directly(self, brokers: Sequence[Node]) -> QuorumResponse:
+        """Describe the quorum at its leader, as ZooKeeper-mode brokers do not forward that. Raises AdapterError."""
+
+        async def describe(address: Address) -> QuorumResponse | str:
+            try:
+                async with asyncio.timeout(None if address in self._named else CONTROLLER_TIMEOUT_S):
+                    return await self._controller_client.on_broker(
+                        ApiKey.DESCRIBE_QUORUM, address, describe_quorum
+                    )
+            except (AdapterError, TimeoutError) as error:
+                return f"controller {address}: {str(error) or 'no response'}"
+
+        addresses = dict.fromkeys((*self._entry_points(brokers), *_static_voters(brokers).values()))
+        results = await asyncio.gather(*map(describe, addresses))
+        if responses := [result for result in results if isinstance(result, QuorumResponse)]:
+            return max(responses, key=lambda response: response.quorum.leader_epoch)
+        raise NoResponseError(str(results[0]) if results else "no controller's address is known")
+
+    def _entry_points(self, brokers: Sequence[Node]) -> list[Address]:
+        """Return the controller addresses that come without a node ID."""
+        configured = (
+            address for broker in brokers for address in configured_controllers(broker.configs).others
+        )
+        return [*dict.fromkeys((*self._named, *configured))]
+
+    async def _read_voters(
+        self, brokers: Sequence[Node]
+    ) -> tuple[Mapping[int, Address | None], frozenset[int]]:
         """Return each voter's address if it is known, and the voters that are not caught up."""
-        configured: dict[int, Address | None] = {}
-        for broker in brokers:
-            configured |= parse_voters(broker.value("controller.quorum.voters") or "")
+        configured = _static_voters(brokers)
         forwarder = next((broker.id for broker in brokers if broker.mode is Mode.KRAFT), None)
-        if forwarder is None:
-            return configured, frozenset()
         try:
-            response = await self._client.on_broker(ApiKey.DESCRIBE_QUORUM, forwarder, describe_quorum)
+            if forwarder is None:
+                response = await self.describe_quorum_directly(brokers)
+            else:
+                response = await self._client.on_broker(ApiKey.DESCRIBE_QUORUM, forwarder, describe_quorum)
         except AdapterError as error:
-            self._gaps[Evidence.QUORUM] = str(error)
+            if forwarder is not None or any(broker.versions.is_migrating for broker in brokers):
+                self._gaps[Evidence.QUORUM] = str(error)
             return configured, frozenset()
         quorum = response.quorum
         addresses = {
@@ -106,19 +140,33 @@ class NodeReader:
         return addresses, frozenset(voter.id for voter in followers if not is_caught_up(voter))
 
     async def _read_controllers(
-        self, voters: Mapping[int, Address | None], combined: Container[int]
+        self, voters: Mapping[int, Address | None], combined: Container[int], entry_points: Sequence[Address]
     ) -> list[Node]:
-        """Return the dedicated controllers that respond, at their advertised addresses or at the named ones."""
+        """Return the dedicated controllers that respond, at their advertised addresses or at the entry points."""
         dedicated = {voter: address for voter, address in sorted(voters.items()) if voter not in combined}
         found = await asyncio.gather(
             *(self._read_controller(voter, address) for voter, address in dedicated.items() if address)
         )
         controllers = [controller for controller in found if controller is not None]
         if not voters or len(controllers) < len(dedicated):
-            others = (address for address in self._named if address not in voters.values())
-            found = await asyncio.gather(*(self._read_controller(None, address) for address in others))
-            controllers += [controller for controller in found if controller is not None]
+            others = [address for address in entry_points if address not in voters.values()]
+            found = await asyncio.gather(*(self._identify_controller(address, voters) for address in others))
+            for node in filter(None, found):
+                if node.id is None or (
+                    node.id in dedicated and all(node.id != seen.id for seen in controllers)
+                ):
+                    controllers.append(node)
         return controllers
+
+    async def _identify_controller(self, address: Address, voters: Iterable[int]) -> Node | None:
+        """Return the controller at an address, with its ID if possible. A node describes only its own configs."""
+        if (node := await self._read_controller(None, address)) is None:
+            return None
+        with suppress(AdapterError):
+            for voter in voters:
+                with suppress(RequestError):
+                    return await _with_configs(self._controller_client, address, replace(node, id=voter))
+        return node
 
     async def _read_controller(self, controller: int | None, address: Address) -> Node | None:
         """Return a controller with its configs if they are readable, or None if it does not respond."""
@@ -135,6 +183,10 @@ class NodeReader:
             if is_named and node is None:
                 self._gaps.setdefault(Evidence.NODES, f"controller {address}: {error}")
             return node
+
+
+def _static_voters(brokers: Sequence[Node]) -> dict[int, Address]:
+    return dict(voter for broker in brokers for voter in configured_controllers(broker.configs).by_id.items())
 
 
 async def _with_configs(client: KafkaClient, destination: int | Address, node: Node) -> Node:

@@ -16,7 +16,8 @@ _GAPS: Final[Mapping[Evidence, tuple[str, str]]] = {
     Evidence.NODES: ("a node did not respond", "Make the node reachable, and check again."),
     Evidence.QUORUM: (
         "cannot describe the quorum",
-        "This needs an active controller, and Describe on Cluster.",
+        "This needs an active controller, and Describe on Cluster. While all brokers are in ZooKeeper mode, ktui "
+        "must reach the controller directly (--bootstrap-controller).",
     ),
     Evidence.BROKER_CONFIGS: ("cannot read the broker configs", "This needs DescribeConfigs on Cluster."),
     Evidence.TOPICS: (

@@ -8,7 +8,8 @@ from typing import Final
 
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION
 from ktui.adapters.upgrades.facts import UpgradeFacts
-from ktui.adapters.upgrades.levels import BRIDGE, LEVELS, Release, pending_updates
+from ktui.adapters.upgrades.levels import BRIDGE, LEVELS, FeatureUpdate, Release, pending_updates
+from ktui.adapters.upgrades.migration_znode import znode_fault
 
 
 class Step(StrEnum):
@@ -43,16 +44,23 @@ def instruction(step: Step, target: Release) -> str:
 def remaining_steps(facts: UpgradeFacts, target: Release) -> tuple[Step, ...]:
     """Return the steps to a known release, starting with the current one. The route always ends in KRaft mode."""
     steps = list(_migration_steps(facts))
-    release, finalized = facts.oldest_release, facts.finalized
-    if Step.UPGRADE_TO_BRIDGE in steps:
-        release = BRIDGE
-    if facts.zookeeper_brokers and not finalized:
-        finalized = {METADATA_VERSION: LEVELS.get(release, 0)}
-    if release < target:
+    if _release_after_migration(facts) < target:
         steps.append(Step.UPGRADE_NODES)
-    if pending_updates(finalized, target):
+    if final_updates(facts, target):
         steps.append(Step.FINALIZE_FEATURES)
     return tuple(steps)
+
+
+def final_updates(facts: UpgradeFacts, target: Release) -> tuple[FeatureUpdate, ...]:
+    """Return the feature levels that the last step to a known release will raise."""
+    finalized = facts.finalized
+    if facts.zookeeper_brokers and not finalized:
+        finalized = {METADATA_VERSION: LEVELS.get(_release_after_migration(facts), 0)}
+    return pending_updates(finalized, target)
+
+
+def _release_after_migration(facts: UpgradeFacts) -> Release:
+    return BRIDGE if Step.UPGRADE_TO_BRIDGE in _migration_steps(facts) else facts.oldest_release
 
 
 def has_migration_started(facts: UpgradeFacts) -> bool:
@@ -65,7 +73,7 @@ def is_metadata_copied(facts: UpgradeFacts) -> bool:
     """Return whether the copy is known to be complete. No broker can start in KRaft mode before that."""
     migration = facts.snapshot.migration
     has_offset = migration is not None and migration.copied_offset is not None
-    return has_offset or len(facts.zookeeper_brokers) < len(facts.brokers)
+    return (has_offset and znode_fault(facts) is None) or len(facts.zookeeper_brokers) < len(facts.brokers)
 
 
 def _migration_steps(facts: UpgradeFacts) -> Iterator[Step]:
@@ -79,5 +87,9 @@ def _migration_steps(facts: UpgradeFacts) -> Iterator[Step]:
         yield Step.COPY_METADATA
     if brokers:
         yield Step.MIGRATE_BROKERS
-    if brokers or any(controller.versions.is_migrating for controller in facts.controllers):
+    if (
+        brokers
+        or facts.is_migration_running
+        or any(controller.versions.is_migrating for controller in facts.controllers)
+    ):
         yield Step.FINALIZE_MIGRATION

@@ -5,8 +5,17 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.upgrades import config_limits
 from ktui.adapters.upgrades import detectors as find
-from ktui.adapters.upgrades.detectors import DYNAMIC, BrokerSetting, TopicSetting, always, below
+from ktui.adapters.upgrades.detectors import (
+    DYNAMIC,
+    BrokerSetting,
+    RejectedSetting,
+    TopicSetting,
+    above,
+    always,
+    below,
+)
 from ktui.adapters.upgrades.facts import Evidence
 from ktui.adapters.upgrades.findings import FindingSeverity, Rule
 from ktui.adapters.upgrades.levels import BRIDGE, Release
@@ -20,11 +29,14 @@ _BEFORE_UPGRADE: Final = (Step.UPGRADE_NODES,)
 _BEFORE_FINALIZING: Final = (Step.FINALIZE_FEATURES,)
 _IN_KRAFT: Final = (Step.FINALIZE_MIGRATION, Step.UPGRADE_NODES, Step.FINALIZE_FEATURES)
 _BROKERS: Final = (Evidence.BROKER_CONFIGS,)
+_NODES: Final = (*_BROKERS, Evidence.QUORUM)
 _TOPICS: Final = (Evidence.TOPICS, Evidence.TOPIC_CONFIGS)
 _KAFKA_4: Final = Release(4, 0)
 _MIGRATION_GUIDE: Final = "Kafka 3.9 documentation, ZooKeeper to KRaft Migration"
 _UPGRADE_NOTES: Final = "Kafka documentation, Upgrading"
 _MIN_SEGMENT_BYTES: Final = 1_048_576
+_MIN_METADATA_SEGMENT_BYTES: Final = 8_388_608
+_REJECTED: Final = "The new release rejects this value, and the node does not start."
 _MAX_VALUE_LENGTH: Final = 32_767
 
 # fmt: off
@@ -35,7 +47,7 @@ RULES: Final = (
          fix=f"Upgrade the broker to Kafka {BRIDGE}, and keep its inter.broker.protocol.version until every broker "
              "is upgraded.",
          source=_UPGRADE_NOTES),
-    Rule("protocol-version", _BLOCKER, _WHILE_MIGRATING, find.wrong_protocol_versions, needs=_BROKERS,
+    Rule("protocol-version", _BLOCKER, _WHILE_MIGRATING, find.wrong_protocol_versions, needs=_NODES,
          effect="The controllers refuse to register the broker, so the migration never starts.",
          fix="Once every broker runs that release, raise inter.broker.protocol.version in the broker's file and "
              "restart the broker. This cannot be undone. Never lower the version, or change it after the metadata "
@@ -52,23 +64,29 @@ RULES: Final = (
     Rule("failed-log-dir", _BLOCKER, _WHILE_MIGRATING, find.failed_log_dirs, needs=(Evidence.LOG_DIRS,),
          effect="During a migration, a broker with a failed log directory shuts down.",
          fix="Repair or remove the directory, and restart the broker.", source=_MIGRATION_GUIDE),
-    Rule("multiple-log-dirs", _BLOCKER, _WHILE_MIGRATING, find.unsupported_log_dirs, needs=_BROKERS,
+    Rule("multiple-log-dirs", _BLOCKER, _WHILE_MIGRATING, find.unsupported_log_dirs, needs=_NODES,
          effect="The broker does not start, because KRaft supports them only from metadata.version 3.7-IV2.",
-         fix=f"Revert the migration, and start again with controllers that are formatted by Kafka {BRIDGE}.",
+         fix="Revert the migration and delete the znode /migration, or the next attempt can delete all topics. "
+             f"Then start again with controllers that are formatted by Kafka {BRIDGE}.",
          source="KafkaConfig.validateValues"),
-    Rule("node-id-reused", _BLOCKER, _BEFORE_COPY, find.reused_node_ids, needs=_BROKERS,
+    Rule("node-id-reused", _BLOCKER, _BEFORE_COPY, find.reused_node_ids, needs=_NODES,
          effect="Brokers and controllers share one ID space.",
          fix="Give the controller an ID that no broker has.", source=_MIGRATION_GUIDE),
     Rule("controller-not-migrating", _BLOCKER, _WHILE_MIGRATING, find.controllers_not_migrating,
+         needs=(Evidence.QUORUM,),
          effect="Brokers in ZooKeeper mode receive no metadata from this controller.",
          fix="If the migration was finalized too early, restart the remaining brokers in KRaft mode now. Wipe the "
              "controllers and start them with the migration enabled only if the metadata was never copied: after "
              "the copy, wiping them loses metadata.",
          source="ActivationRecordsGenerator; tested"),
-    Rule("migration-znode", _BLOCKER, _BEFORE_COPY, find.leftover_migration_znode, needs=(Evidence.ZOOKEEPER,),
-         effect="The controller hangs, or assumes that the metadata has already been copied.",
-         fix="While no KRaft controller is running, run `delete /migration` in zookeeper-shell.sh.",
-         source=f"KAFKA-19480; {_MIGRATION_GUIDE}"),
+    Rule("migration-znode", _BLOCKER, _WHILE_MIGRATING, find.leftover_migration_znode,
+         needs=(Evidence.ZOOKEEPER, Evidence.QUORUM),
+         effect="With a leftover znode, the controller skips the copy and can then delete all topics. With a "
+                "malformed one, it hangs.",
+         fix="Stop all KRaft controllers at once, because an election can trigger the deletion. In "
+             "zookeeper-shell.sh, run `delete /migration`, and `delete /controller` if a KRaft controller holds it. "
+             "Then start again with newly formatted controllers, and restart each broker.",
+         source=f"KAFKA-17146 (leftover), KAFKA-19480 (malformed); {_MIGRATION_GUIDE}"),
     Rule("topic-without-id", _BLOCKER, _BEFORE_COPY, find.topics_without_id, needs=(Evidence.TOPICS, *_BROKERS),
          effect="The controller cannot copy the topic, and the migration fails.",
          fix="Restart the active ZooKeeper-mode controller. Its successor assigns the missing IDs.",
@@ -90,13 +108,18 @@ RULES: Final = (
          effect=f"KRaft cannot store a value of more than {_MAX_VALUE_LENGTH:,} characters.",
          fix="Delete the value.", source="Kafka documentation, Differences Between KRaft mode and ZooKeeper mode"),
     Rule("do-not-finalize", _BLOCKER, (Step.FINALIZE_MIGRATION,), find.brokers_in_zookeeper_mode,
-         effect="Do not finalize the migration yet. Kafka does not check this, and the broker would silently stop "
-                "receiving metadata.",
+         effect="Do not finalize the migration yet. Kafka up to 3.9.2 does not check this, and the broker would "
+                "silently stop receiving metadata.",
          fix="Once the metadata is copied, restart the broker in KRaft mode.", source="KAFKA-20960; tested"),
     Rule("migration-unconfirmed", FindingSeverity.UNKNOWN, (), find.unconfirmed_migration, needs=(Evidence.QUORUM,),
-         effect="Keep ZooKeeper running, and do not upgrade to Kafka 4, until the migration is finalized.",
-         fix="Run the check from a host that can reach the controllers. Or verify that no controller sets "
-             "zookeeper.metadata.migration.enable, and run the check without ZooKeeper.", source=_MIGRATION_GUIDE),
+         effect="If it is, keep ZooKeeper running and finalize the migration first. Both that and restarting the "
+                "controllers on Kafka 4 permanently end the way back to ZooKeeper.",
+         fix="Run the check with Alter on Cluster, or from a host that can reach the controllers. Or verify that no "
+             "controller sets zookeeper.metadata.migration.enable.", source=_MIGRATION_GUIDE),
+    Rule("controller-settings", _WARNING, (*_WHILE_MIGRATING, Step.FINALIZE_MIGRATION),
+         find.settings_missing_on_controllers, needs=_BROKERS,
+         effect="In KRaft, the controller's value applies when topics are created or deleted and leaders are elected.",
+         fix="Copy the setting to every controller's file.", source="ControllerServer, ControllerApis; tested"),
     Rule("pending-deletion", _WARNING, _BEFORE_COPY, find.pending_deletions, needs=(Evidence.TOPICS,),
          effect="The topic is not copied to KRaft, and its files may stay on the brokers.",
          fix="Wait until the deletion has finished.", source="ZkTopicMigrationClient"),
@@ -137,19 +160,30 @@ RULES: Final = (
          fix="Start the controller, and wait until it has caught up.",
          source="FeatureControlManager.reasonNotSupported"),
     Rule("controller-unreachable", _MANUAL, (), find.unreachable_controllers,
-         effect="Its release is unknown, and so is whether it still has a migration from ZooKeeper enabled.",
-         fix="Check both on the controller, or run the check from a host that can reach it. Finalize a migration "
-             "before you upgrade.", source=_UPGRADE_NOTES),
+         effect="Its release and its configs are unknown.",
+         fix="Check both on the controller, or run the check from a host that can reach it.", source=_UPGRADE_NOTES),
+    Rule("controller-configs", _MANUAL, _BEFORE_UPGRADE, find.controllers_without_configs,
+         effect="Its file may have a value that the new release rejects. Reading it needs Kafka 3.7, and "
+                "DescribeConfigs on Cluster.",
+         fix="Compare the file with Kafka's upgrade notes, and upgrade a standby controller first.",
+         source=_UPGRADE_NOTES),
 
     # Kafka 4.0
     Rule("metadata-version", _BLOCKER, _BEFORE_UPGRADE, find.metadata_version_too_old, since=_KAFKA_4,
          effect="Kafka 4 requires 3.3-IV3 or higher.", fix=f"Upgrade to Kafka {BRIDGE} and finalize it first.",
          source=_UPGRADE_NOTES),
     Rule("remote-log-threads", _BLOCKER, _BEFORE_UPGRADE,
-         BrokerSetting(("remote.log.manager.copier.thread.pool.size", "remote.log.manager.expiration.thread.pool.size"),
-                       below(1)), since=_KAFKA_4, needs=_BROKERS,
-         effect="Kafka 4 rejects this value, and the broker does not start.",
-         fix="Remove the setting from the broker's file, or set it to at least 1.", source=_UPGRADE_NOTES),
+         RejectedSetting(("remote.log.manager.copier.thread.pool.size",
+                          "remote.log.manager.expiration.thread.pool.size"), below(1)),
+         since=_KAFKA_4, needs=_BROKERS, effect=_REJECTED,
+         fix="Remove the setting from the node's file, or set it to at least 1.", source=_UPGRADE_NOTES),
+    Rule("removed-oauth-class", _BLOCKER, _BEFORE_UPGRADE,
+         RejectedSetting(("*.class", "*.class.name"), config_limits.is_removed_oauth_class), since=_KAFKA_4,
+         needs=_BROKERS, effect="Kafka 4 has removed the oauthbearer.secured package, and the node does not start.",
+         fix="Remove `.secured` from the class name.", source=_UPGRADE_NOTES),
+    Rule("delegation-token-key", _BLOCKER, _BEFORE_UPGRADE, find.token_keys_not_renamed, since=_KAFKA_4,
+         needs=_BROKERS, effect="Kafka 4 ignores this config, so clients with delegation tokens cannot authenticate.",
+         fix="Rename it to delegation.token.secret.key, and keep its value.", source=_UPGRADE_NOTES),
     Rule("removed-topic-config", _WARNING, _BEFORE_UPGRADE,
          TopicSetting(("message.format.version", "message.timestamp.difference.max.ms",
                        "message.downconversion.enable")), since=_KAFKA_4, needs=_TOPICS,
@@ -192,19 +226,38 @@ RULES: Final = (
          needs=_TOPICS, effect="From Kafka 4.1, a broker that has a replica of the topic does not start.",
          fix=f"Set segment.bytes to at least {_MIN_SEGMENT_BYTES}.", source="LogConfig; tested"),
     Rule("log-segment-bytes", _BLOCKER, _BEFORE_UPGRADE,
-         BrokerSetting(("log.segment.bytes",), below(_MIN_SEGMENT_BYTES)), since=_KAFKA_4, needs=_BROKERS,
-         effect="Kafka 4 rejects this value, and the broker does not start.",
-         fix=f"Set log.segment.bytes to at least {_MIN_SEGMENT_BYTES} in the broker's file.",
-         source=f"LogConfig; {_UPGRADE_NOTES}"),
+         RejectedSetting(("log.segment.bytes",), below(_MIN_SEGMENT_BYTES)), since=_KAFKA_4, needs=_BROKERS,
+         effect=_REJECTED, fix=f"Set log.segment.bytes to at least {_MIN_SEGMENT_BYTES} in the node's file.",
+         source=f"LogConfig; {_UPGRADE_NOTES}; tested"),
+    Rule("metadata-segment-bytes", _BLOCKER, _BEFORE_UPGRADE,
+         RejectedSetting(("metadata.log.segment.bytes",), below(_MIN_METADATA_SEGMENT_BYTES)), since=Release(4, 1),
+         needs=_BROKERS, effect=_REJECTED, fix=f"Set it to at least {_MIN_METADATA_SEGMENT_BYTES}.",
+         source="KafkaConfig"),
+    Rule("quorum-timeout", _BLOCKER, _BEFORE_UPGRADE, RejectedSetting(config_limits.QUORUM_TIMEOUTS, below(0)),
+         since=Release(4, 1), needs=_BROKERS, effect=_REJECTED, fix="Remove the negative value.", source="KafkaConfig"),
 
     # Kafka 4.2
+    Rule("empty-list-item", _BLOCKER, _BEFORE_UPGRADE,
+         RejectedSetting(config_limits.STRICT_LISTS, config_limits.has_empty_item, deletes=False),
+         since=Release(4, 2), needs=_BROKERS,
+         effect="The list is empty or has an empty item. From Kafka 4.2, the node does not start.",
+         fix="Remove the stray comma, or the setting if it is empty.", source="KIP-1161"),
+    Rule("replica-fetchers", _BLOCKER, _BEFORE_UPGRADE, RejectedSetting(("num.replica.fetchers",), below(1)),
+         since=Release(4, 2), needs=_BROKERS, effect=_REJECTED, fix="Set it to at least 1.", source="KafkaConfig"),
     Rule("avoid-4.2.0", _MANUAL, _BEFORE_UPGRADE, find.target_is(Release(4, 2)), since=Release(4, 2),
          effect="Kafka 4.2.0 has serious bugs that later patch releases fix.", fix="Install 4.2.1 or later.",
          source="KAFKA-20254, KAFKA-20322, KAFKA-20505"),
 
+    # Kafka 4.3
+    Rule("share-record-locks", _BLOCKER, _BEFORE_UPGRADE,
+         RejectedSetting(("group.share.partition.max.record.locks",), above(config_limits.MAX_RECORD_LOCKS)),
+         since=Release(4, 3), needs=_BROKERS, effect=_REJECTED,
+         fix=f"Set it to at most {config_limits.MAX_RECORD_LOCKS}. After the upgrade, "
+             "group.share.max.partition.max.record.locks raises that limit.", source="KafkaConfig"),
+
     # Kafka 4.4
     Rule("oauth-claims", _BLOCKER, _BEFORE_UPGRADE, find.jwks_without_claims, since=Release(4, 4), needs=_BROKERS,
-         effect="From Kafka 4.4, the broker does not start.", fix="Add the setting to the broker's file.",
+         effect="From Kafka 4.4, the node does not start.", fix="Add the setting to the node's file.",
          source=f"BrokerJwtValidator; {_UPGRADE_NOTES}"),
 
     # Finalizing the feature levels
@@ -222,6 +275,10 @@ RULES: Final = (
                 "controller on an older release fails once the new level is finalized.",
          fix="Run ktui from a host that can reach the controllers. Or verify each controller's release, and finalize "
              "with kafka-features.sh.", source="FeatureControlManager.reasonNotSupported"),
+    Rule("upgrade-unconfirmed", FindingSeverity.UNKNOWN, _BEFORE_FINALIZING, find.controllers_of_unknown_release,
+         effect="If it still runs an older release, restart it on the new one first.",
+         fix="Run `ktui upgrade finalize` without --execute, which has Kafka verify every controller's release.",
+         source="FeatureControlManager.reasonNotSupported"),
     Rule("stale-registration", _BLOCKER, _BEFORE_FINALIZING, find.stale_registrations,
          effect="Every registered broker must support the new feature levels.",
          fix="Start the broker. If it is gone for good, run `ktui broker unregister ID`.",

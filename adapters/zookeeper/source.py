@@ -23,7 +23,7 @@ from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
-from ktui.adapters.zookeeper.decode import DELETE_TOPICS, MIGRATION
+from ktui.adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
 from ktui.adapters.zookeeper.feature_branch import FeatureBranch
 from ktui.adapters.zookeeper.members_follower import MembersFollower
 from ktui.adapters.zookeeper.reporter import SourceReporter, zookeeper_stamp
@@ -193,6 +193,13 @@ class ZooKeeperSource:
         assert self._session is not None
         node = await self._session.get(MIGRATION)
         return None if node is None else node.data
+
+    async def is_claimed_by_kraft(self) -> bool:
+        """Read whether a KRaft controller holds `/controller`. Raises AdapterError if it is unreadable."""
+        await self.registrations()
+        assert self._session is not None
+        node = await self._session.get(CONTROLLER)
+        return node is not None and parse_controller(node.data).is_kraft
 
     async def pending_deletions(self) -> Collection[str] | None:
         """Return the topics that are marked for deletion, or None if they cannot be read."""

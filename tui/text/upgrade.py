@@ -5,15 +5,15 @@ from __future__ import annotations
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION
 from ktui.adapters.upgrades.facts import UpgradeFacts
 from ktui.adapters.upgrades.findings import Finding, FindingSeverity, UpgradeReport
-from ktui.adapters.upgrades.levels import NEWEST, level_text
-from ktui.adapters.upgrades.route import has_migration_started, instruction
+from ktui.adapters.upgrades.levels import NEWEST, is_reversible, level_text
+from ktui.adapters.upgrades.route import final_updates, has_migration_started, instruction
 from ktui.tui.text.formats import counted
 
 
 def describe_cluster_state(facts: UpgradeFacts) -> str:
     """Return a phrase such as `Kafka 3.9, KRaft, metadata.version 3.9-IV0`."""
     releases = " and ".join(sorted({broker.release_text for broker in facts.brokers}))
-    is_migrating = any(node.versions.is_migrating for node in facts.nodes)
+    is_migrating = facts.is_migration_running or any(node.versions.is_migrating for node in facts.nodes)
     if facts.zookeeper_brokers:
         mode = "migrating to KRaft" if has_migration_started(facts) else "ZooKeeper"
     else:
@@ -26,6 +26,18 @@ def describe_cluster_state(facts: UpgradeFacts) -> str:
 def step_instructions(report: UpgradeReport) -> list[str]:
     """Return the remaining steps as instructions, starting with the current one."""
     return [instruction(step, min(report.target, NEWEST)) for step in report.steps]
+
+
+def feature_changes(report: UpgradeReport) -> list[str]:
+    """Return the levels that the last step raises, such as `metadata.version 3.9-IV0 → 4.0-IV3`."""
+    updates = final_updates(report.facts, min(report.target, NEWEST))
+    return [f"{name} {level_text(name, old)} → {level_text(name, new)}" for name, old, new in updates]
+
+
+def describe_reversibility(report: UpgradeReport) -> str:
+    """Return whether the feature levels can be lowered again after the last step."""
+    updates = final_updates(report.facts, min(report.target, NEWEST))
+    return "can be undone" if is_reversible(updates) else "cannot be undone"
 
 
 def step_number(report: UpgradeReport, finding: Finding) -> int | None:
@@ -44,7 +56,11 @@ def describe_readiness(report: UpgradeReport) -> str:
         return f"Not ready: {counted(len(blockers), 'blocker')}.{advice}"
     if unknown:
         return "Readiness is unknown, because some checks could not run."
-    manual = {finding.id for finding in report.with_severity(FindingSeverity.MANUAL)}
+    manual = {
+        finding.id
+        for finding in report.with_severity(FindingSeverity.MANUAL)
+        if step_number(report, finding) in (None, 1)
+    }
     condition = f", subject to {counted(len(manual), 'manual check')}" if manual else ""
     if not report.steps:
         return f"Nothing to do{condition}: the cluster has already finalized Kafka {report.target}."

@@ -50,6 +50,8 @@ from ktui.adapters.upgrades.route import Step, instruction, remaining_steps
 from ktui.frozen import frozen
 
 _PERMISSION: Final = "Alter on Cluster"
+_VERIFIED_BY_KAFKA: Final = frozenset({"migration-unconfirmed", "upgrade-unconfirmed"})
+"""The findings that the controller settles when it validates the change."""
 
 
 @frozen
@@ -193,6 +195,8 @@ def _objections(
         return [" ".join(_earlier_step_sentences(facts, steps[0], change))], []
     blockers, warnings = [], []
     for finding in build_report(facts, release, format_command).findings:
+        if finding.id in _VERIFIED_BY_KAFKA:
+            continue
         text = f"{finding.summary} Fix: {finding.fix}"
         if finding.severity in (FindingSeverity.WARNING, FindingSeverity.MANUAL):
             warnings.append(text)

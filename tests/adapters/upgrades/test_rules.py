@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.requests.config_values import ConfigSource
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Migration
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Migration, Quorum
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.upgrades.facts import ClientRequests, Evidence, UpgradeFacts
@@ -22,6 +22,9 @@ MIN_ISR_2 = {"min.insync.replicas": "2"}
 JWKS = {"listener.name.a.sasl.oauthbearer.jwks.endpoint.url": "https://user:secret@idp/keys"}
 PROTOCOL_3_7 = {"inter.broker.protocol.version": "3.7"}
 COPIED = ClusterSnapshot(migration=Migration(101, 1, 500, 0.0))
+ZNODE = b'{"kraft_metadata_offset": 500, "kraft_metadata_epoch": 2}'
+OLD_HANDLER = "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler"
+THREE_REPLICAS = {"default.replication.factor": "3"}
 BROKER_2_DOWN = ClusterSnapshot(
     brokers=(Broker(2, None, None, None, BrokerState.MISSING),), topics=TopicMap.of([ORDERS])
 )
@@ -89,6 +92,18 @@ BREACHES = {
     "oauth-claims": kraft(JWKS),
     "min-isr-lowered": kraft(MIN_ISR_2),
     "min-isr-raised": facts(node(1), node(101, "3.9", MIN_ISR_2)),
+    "controller-settings": zookeeper(THREE_REPLICAS),
+    "controller-configs": facts(node(1), replace(node(101), configs={})),
+    "removed-oauth-class": kraft(
+        {"listener.name.a.oauthbearer.sasl.server.callback.handler.class": OLD_HANDLER}
+    ),
+    "delegation-token-key": kraft({"delegation.token.master.key": None}),
+    "metadata-segment-bytes": kraft({"metadata.log.segment.bytes": "1048576"}),
+    "quorum-timeout": facts(node(1), node(101, "3.9", {"controller.quorum.append.linger.ms": "-1"})),
+    "empty-list-item": kraft({"listener.name.a.sasl.enabled.mechanisms": "PLAIN, "}),
+    "replica-fetchers": kraft({"num.replica.fetchers": "0"}),
+    "share-record-locks": kraft({"group.share.partition.max.record.locks": "4001"}),
+    "upgrade-unconfirmed": facts(node(1, "4.4", level=25), voters=frozenset({101})),
     "stale-registration": kraft(fenced_brokers=frozenset({9})),
 }
 UNCONDITIONAL = {"migration-is-final", "controller-files", "client-versions", "java-version"}
@@ -145,6 +160,20 @@ def test_the_current_step(given: UpgradeFacts, target: str, step: str | None) ->
             "4.4",
         ),
         ("protocol-version", facts(node(1, "3.9", PROTOCOL_3_7, level=None), snapshot=COPIED), "4.4"),
+        ("controller-settings", zookeeper({"num.partitions": "1"}), "4.4"),
+        (
+            "controller-settings",
+            facts(node(1, "3.9", THREE_REPLICAS, level=None), node(101, "3.9", THREE_REPLICAS)),
+            "4.4",
+        ),
+        (
+            "delegation-token-key",
+            kraft({"delegation.token.master.key": None, "delegation.token.secret.key": None}),
+            "4.4",
+        ),
+        ("empty-list-item", kraft({"ssl.cipher.suites": ""}), "4.4"),
+        ("upgrade-unconfirmed", BREACHES["controller-unreachable"], "4.4"),
+        ("migration-unconfirmed", BREACHES["upgrade-unconfirmed"], "4.4"),
         ("migration-unconfirmed", kraft(reads_zookeeper=True), "4.4"),
         ("controller-release", BREACHES["controller-unreachable"], "4.4"),
         ("controller-unreachable", facts(node(1, "4.4", level=33), voters=frozenset({101})), "3.9"),
@@ -201,7 +230,43 @@ def test_a_broker_of_unknown_mode_prevents_finalizing_the_migration(unseen: dict
 def test_only_the_controllers_can_confirm_that_a_migration_is_over() -> None:
     assert report(BREACHES["migration-unconfirmed"], "3.9").is_ready is None
     assert report(facts(node(1), gaps={Evidence.QUORUM: "denied"}), "3.9").is_ready is None
-    assert ids(BREACHES["controller-unreachable"], "3.9") == {"controller-unreachable"}
+    firewalled = BREACHES["controller-unreachable"]
+    assert report(firewalled, "3.9").is_ready is report(firewalled).is_ready is None
+    assert ids(replace(firewalled, is_migration_running=False), "3.9") == {"controller-unreachable"}
+    assert report(replace(firewalled, is_migration_running=True)).steps[0] == "finalize-migration"
+
+
+@pytest.mark.parametrize(
+    ("is_claimed", "epoch", "offset", "is_leftover"),
+    [
+        (False, 2, 900, True),
+        (True, 2, 40, True),
+        (True, 1, 900, True),
+        (True, 2, 501, False),
+        (True, 3, -1, False),
+    ],
+)
+def test_a_leftover_znode_is_no_proof_of_the_copy(
+    is_claimed: bool, epoch: int, offset: int, is_leftover: bool
+) -> None:
+    quorum = Quorum(101, epoch, offset, (), ())
+    given = facts(
+        MIGRATING, snapshot=COPIED, migration_znode=ZNODE, is_claimed_by_kraft=is_claimed, quorum=quorum
+    )
+    assert ("migration-znode" in ids(given)) == is_leftover
+    assert report(given).steps[0] == ("copy-metadata" if is_leftover else "migrate-brokers")
+
+
+def test_a_leftover_znode_still_blocks_once_every_broker_has_the_flag() -> None:
+    assert "migration-znode" in ids(facts(MIGRATING, migration_znode=ZNODE))
+
+
+def test_a_dynamic_value_does_not_hide_the_value_in_the_file() -> None:
+    key = "log.segment.bytes"
+    dynamic = configs({key: "67108864"}, ConfigSource.BROKER_DEFAULT)[key]
+    config = replace(dynamic, synonyms=(ConfigSynonym(key, "524288 ", ConfigSource.STATIC),))
+    finding = report(facts(replace(node(1), configs={key: config}), node(101))).findings[0]
+    assert (finding.id, finding.fix.startswith("ktui")) == ("log-segment-bytes", False)
 
 
 @pytest.mark.parametrize("evidence", Evidence)

@@ -89,3 +89,20 @@ async def test_the_note_in_problems_leads_here() -> None:
         assert "upgrade is not finalized" in ui.text
         await ui.press("enter")
         assert "Upgrade to Kafka 4.4" in ui.text
+
+
+@pytest.mark.parametrize(("target", "undo"), [("4.2", "can be undone"), ("4.4", "cannot be undone")])
+async def test_finalizing_shows_its_levels_and_whether_it_is_permanent(
+    check: Check, target: str, undo: str
+) -> None:
+    check.facts = facts(node(1, "4.4", level=25), node(101, "4.4", level=25))
+    async with opened(f"upgrade {target}") as ui:
+        assert undo in ui.line_with("Finalize the feature levels")
+        assert f"metadata.version 4.0-IV3 → {target}-IV" in ui.text
+        assert ui.text.count("ktui upgrade finalize") == 1
+
+
+async def test_only_the_first_steps_manual_checks_qualify_it(check: Check) -> None:
+    check.facts = facts(node(1, level=None), reads_zookeeper=True)
+    async with opened("upgrade") as ui:
+        assert "Ready for step 1, subject to 1 manual check." in ui.text

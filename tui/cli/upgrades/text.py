@@ -12,7 +12,14 @@ from ktui.adapters.upgrades.findings import Finding, UpgradeReport
 from ktui.adapters.upgrades.levels import level_text
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.upgrade import describe_cluster_state, describe_readiness, step_instructions, step_number
+from ktui.tui.text.upgrade import (
+    describe_cluster_state,
+    describe_readiness,
+    describe_reversibility,
+    feature_changes,
+    step_instructions,
+    step_number,
+)
 
 MAX_LISTED: Final = 10
 """The number of resources that the text lists for one rule. The JSON lists all of them."""
@@ -26,6 +33,9 @@ def report_lines(report: UpgradeReport) -> Iterator[str]:
         yield ""
     for number, step in enumerate(step_instructions(report), 1):
         yield f"{'>' if number == 1 else ' '} {number}. {step}"
+    if changes := feature_changes(report):
+        yield f"     This {describe_reversibility(report)}. It raises:"
+        yield from (f"       {change}" for change in changes)
     for _, findings in groupby(report.findings, lambda finding: finding.id):
         yield ""
         yield from map(safe, _rule_lines(report, list(findings)))

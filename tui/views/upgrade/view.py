@@ -129,9 +129,11 @@ class UpgradeView(DetailedTableView):
         )
 
     def clipboard_text(self) -> str | None:
-        """Return the selected finding's fix, or the selected step."""
+        """Return the selected finding's fix, or the selected step's command or text."""
         entry = self._entries.get(self.table.cursor_key)
-        return None if entry is None else entry.text if entry.finding is None else entry.finding.fix
+        if entry is None:
+            return None
+        return entry.finding.fix if entry.finding else entry.command or entry.text
 
     def title(self) -> Line:
         title, age_s = TextRun(f"Upgrade to Kafka {self._target}", Tone.TITLE), self.reader.age_s()
