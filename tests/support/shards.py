@@ -45,7 +45,7 @@ SHARDS: Final = {
     "restarts": integration(
         "may_stop may_stop_is_true may_stop_topologies round_of_restarts zookeeper_outage"
     ),
-    "incidents": integration("elect_unclean hanging_transactions log_levels"),
+    "incidents": integration("elect_unclean election_advice hanging_transactions log_levels"),
     "balance": integration("balance*"),
     "random-faults": integration("may_stop_under_random_faults"),
     "outages": integration("console_under_random_faults"),
