@@ -24,9 +24,13 @@ from kio.index import load_request_schema, load_response_schema
 from kio.serial import entity_reader, entity_writer
 
 from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.changes.operations.alter_config import AlterConfig, ConfigOwner
+from ktui.adapters.changes.operations.delete_topic import DeleteTopic
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSpec
 from tests.adapters.client.connections.scripted_link import made
@@ -36,6 +40,7 @@ from tests.integration.test_missing_permission import AUTHORIZERS, KINDS
 from tests.integration.test_security import ALICE
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.java_class import ALTER_CONFIG_POLICY, CREATE_TOPIC_POLICY, write_refusing_policy
+from tests.support.live import target
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -313,3 +318,29 @@ def test_with_zookeeper_there_is_nothing_to_unregister(tmp_path: Path) -> None:
         assert "in ZooKeeper mode, a broker is unregistered automatically when it stops" in told
     finally:
         sandbox.down(deletes_data=True)
+
+
+@MODES
+async def test_no_change_is_sent_while_a_quota_mutes_the_connection(
+    mode: SandboxMode, tmp_path: Path
+) -> None:
+    with lone_node(mode, tmp_path) as node:
+        client = Librdkafka(node.inner)
+        for name in ("first", "second", "other"):
+            client.create(name, 5, 1)
+        await limit_changes(node.inner)
+        async with open_cluster(target(node.inner), for_change=True) as cluster:
+            await cluster.wait_until_reachable()
+
+            async def apply(change: DeleteTopic | AlterConfig) -> None:
+                plan = await cluster.operator.plan(change)
+                await cluster.operator.apply(plan, typed=plan.confirmation.expected)
+
+            await apply(DeleteTopic("first"))
+            with pytest.raises(RequestError, match="controller_mutation_rate"):
+                await apply(DeleteTopic("second"))
+            sent = cluster.pool.traffic()[Lane.ADMIN].requests
+            with pytest.raises(RequestError, match=r"not sent.*controller_mutation_rate"):
+                await apply(AlterConfig(ConfigOwner.topic("other"), {"retention.ms": "777777777"}))
+            assert cluster.pool.traffic()[Lane.ADMIN].requests == sent
+        assert client.settings("other") == {}
