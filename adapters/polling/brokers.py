@@ -25,6 +25,7 @@ from ktui.adapters.common.errors import (
     AdapterError,
     ClusterMismatchError,
     ConnectError,
+    FailureKind,
     NoResponseError,
     WrongClusterError,
 )
@@ -61,7 +62,7 @@ class BrokersPoller(Poller):
         self._snapshot = snapshot
         self._dead: Mapping[int, float] = {}
         """When each broker began to refuse connections while no controller could fence it."""
-        self._no_quorum_at = 0.0
+        self._no_quorum_at = self._polled_at = 0.0
         self._last_request_failed = False
         """Whether the last broker that was queried failed to respond."""
         self.last_error: AdapterError | None = None
@@ -71,6 +72,9 @@ class BrokersPoller(Poller):
 
     def on_failure(self, error: AdapterError) -> None:
         """Report a failed poll. The fault is blocking if the cluster is unreachable or is the wrong one."""
+        if self._responds_on_another_lane(error):
+            self.state.set_fault(self.what, self.where, str(error), kind=error.kind)
+            return
         self.last_error = error
         is_foreign = isinstance(error, WrongClusterError)
         blocks = is_foreign or isinstance(error, ConnectError | NoResponseError)
@@ -78,8 +82,18 @@ class BrokersPoller(Poller):
         self.state.set_fault(self.what, where, str(error), blocks=blocks, kind=error.kind)
         self.state.clear_faults_except(self.what, (where,))
 
+    def _responds_on_another_lane(self, error: AdapterError) -> bool:
+        """Return whether the poll timed out, although a broker responded to something else well after it began."""
+        is_timeout = isinstance(error, NoResponseError) or error.kind is FailureKind.TIMEOUT
+        addresses = filter(None, map(self.state.pool.address_of, self.state.brokers))
+        heard_at = (self.state.pool.network.node(address).heard_at for address in addresses)
+        return (
+            is_timeout and self.last_error is None and any(at > self._polled_at + PERIOD_S for at in heard_at)
+        )
+
     async def poll(self) -> None:
         """Fetch and report the broker list, then probe the fenced brokers and those that may be dead."""
+        self._polled_at = time.monotonic()
         try:
             response = await self._describe_cluster()
         except ClusterMismatchError:
@@ -88,6 +102,8 @@ class BrokersPoller(Poller):
             response = await self._describe_cluster()
         self._check_cluster_id(response.cluster_id)
         self.state.cluster_id = response.cluster_id
+        if self.last_error is not None:
+            self.state.silent = {}  # While no broker was reachable, a broker's silence proved nothing.
         self.last_error = None
         self.state.clear_faults_except(self.what, ())
         self.state.pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.brokers})

@@ -219,6 +219,13 @@ class ControllerPoller(Poller):
             await self._look_up_controllers()
         if self._preferred_node is None and (self._is_denied() or self._has_timed_out()):
             self._report_unknown_controller()
+        if (
+            self._preferred_node is None
+            and self._last is None
+            and self.is_decided.is_set()
+            and self._is_cut_off()
+        ):
+            self._responded_at = time.monotonic()  # Once the network is back, the leader gets the full time.
 
     async def _look_up_controllers(self) -> None:
         """Look up more controller addresses in a broker's configuration, if no response has listed any.
@@ -411,9 +418,20 @@ class ControllerPoller(Poller):
         from_brokers = (error for node, error in self._errors.items() if isinstance(node, int))
         if not reached and any(error.kind.is_authentication for error in from_brokers):
             return _CANNOT_AUTHENTICATE
-        if reached or self._pending:
+        if (reached or self._pending) and not self._is_cut_off():
             return NO_LEADER
         return NO_NODE_RESPONDING
+
+    def _is_cut_off(self) -> bool:
+        """Return whether nothing responds at all, so that unanswered requests say nothing about the quorum."""
+        heard_at, pool = self.state.heard_at, self.state.pool
+        addresses = filter(None, map(pool.address_of, self.state.up))
+        return (
+            heard_at is not None
+            and time.monotonic() - heard_at > QUICK_TIMEOUT_S * self.state.pace
+            and any(pool.network.node(address).silence_s for address in addresses)
+            and not any(isinstance(error, RequestError) for error in self._errors.values())
+        )
 
     def _cancel_pending(self) -> None:
         for task in self._pending.values():

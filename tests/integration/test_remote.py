@@ -140,7 +140,13 @@ class Observers:
         problems, header = self.problems(), self.console.screen_text()[0]
         allowed = {UNREACHABLE} if may_be_unreachable else set()
         assert problems <= allowed, self.report()
-        return not problems and self.watch.samples().get("ktui_up") == 1 and " OK" in header
+        is_cut_off = may_be_unreachable and ("STALE" in header or "unreachable" in header)
+        assert is_cut_off or not ("✕" in header or "▲" in header), self.report()
+        return (
+            not problems
+            and self.watch.samples().get("ktui_up") == 1
+            and ("● OK" in header or "○ OK" in header)
+        )
 
     def stay_healthy(self, until: float) -> None:
         while time.monotonic() < until:
@@ -159,12 +165,18 @@ def test_five_minutes_with_a_dropped_link_and_then_a_dead_broker(remote: Remote,
         started_at = time.monotonic()
         both.stay_healthy(started_at + DROP_AFTER_S)
         with remote.link.dropped():
-            time.sleep(DROP_S)
+            while time.monotonic() < started_at + DROP_AFTER_S + DROP_S:
+                both.are_healthy(may_be_unreachable=True)
+                time.sleep(SAMPLE_S)
             assert not both.are_healthy(may_be_unreachable=True)
         wait_until(
             lambda: both.are_healthy(may_be_unreachable=True), SERVER_PATIENCE_S, "both have recovered"
         )
         both.stay_healthy(started_at + RUN_S - 60)
+        console.wait_for(lambda lines: "● OK" in lines[0], SERVER_PATIENCE_S)
+        assert not [series for series in watch.samples() if series.startswith("ktui_not_known")], (
+            both.report()
+        )
         remote.link.exchanges.clear()
         both.stay_healthy(started_at + RUN_S)
         assert remote.link.counts()["SaslHandshake"] <= 6  # Lanes that were idle for a minute reconnect.

@@ -8,6 +8,7 @@ import pytest
 from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
 from ktui.adapters.cluster.events import BrokersChanged, SourceState
 from ktui.adapters.cluster.model import NO_BROKER, Mode
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError, WrongClusterError
 from ktui.adapters.polling import brokers as module
 from ktui.adapters.polling.brokers import BrokersPoller
@@ -158,3 +159,38 @@ async def test_a_dead_broker_stays_missing_until_it_responds(monkeypatch: pytest
         await poller.poll()
         assert shared.up == [1, 2]
         shared.has_no_quorum = False
+
+
+async def test_a_cluster_that_responds_on_another_lane_is_not_unreachable(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    poll_state, events = state()
+    address = Address("host2", 9092)
+    poll_state.pool.learn({2: address})
+
+    async def time_out(_: NowhereLink) -> ClusterDescription:
+        poll_state.pool.network.node(address).record_response()
+        raise NoResponseError("silent")
+
+    monkeypatch.setattr(module, "describe_cluster", time_out)
+    monkeypatch.setattr(module, "PERIOD_S", 0.0)
+    poller = BrokersPoller(poll_state, lambda were_known: None)
+    with pytest.raises(NoResponseError) as caught:
+        await poller.poll()
+    poller.on_failure(caught.value)
+    assert [event.blocks for event in events if isinstance(event, SourceState)] == [False]
+    assert poller.last_error is None
+
+
+async def test_silence_during_a_dropped_link_is_not_held_against_a_broker(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    Silent(monkeypatch, 3)
+    poll_state, _ = state()
+    poller = BrokersPoller(poll_state, lambda were_known: None)
+    with pytest.raises(NoResponseError) as caught:
+        await poller.poll()
+    poller.on_failure(caught.value)
+    poll_state.silent = {1: 100.0, 2: 100.0}
+    await poller.poll()
+    assert not poll_state.silent

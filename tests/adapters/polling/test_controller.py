@@ -336,3 +336,14 @@ async def test_the_quorum_is_lost_only_without_a_majority(
     cluster.wait(10)
     assert [entry.kind for entry in cluster.told] == kinds
     assert any("failover" in (entry.detail or "") for entry in cluster.told) == (len(kinds) == 1)
+
+
+async def test_a_dropped_link_is_not_a_quorum_without_a_leader(voices: Voices) -> None:
+    poll_state, events = state()
+    address = Address("host1", 9092)
+    poll_state.pool.learn({1: address})
+    poll_state.pool.network.node(address).record_timeout(2)
+    poll_state.heard_at = asyncio.get_running_loop().time() - 10
+    voices.says = dict.fromkeys((1, 2, 3), NoResponseError("silent"))
+    await ControllerPoller(poll_state).poll()
+    assert (controller(events), poll_state.has_no_quorum) == (module.NO_NODE_RESPONDING, False)
