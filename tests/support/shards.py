@@ -29,6 +29,7 @@ SHARDS: Final = {
     "security": integration(
         "asks docker_page kerberos missing_permission permissions security* via zookeeper_logins"
     ),
+    "remote": integration("remote"),
     "records": integration(
         "connectors dead_letters* hostile_records other_serializers produce* schema_registry search send_again tail*"
         " topic_keys"
