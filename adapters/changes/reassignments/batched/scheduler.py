@@ -90,6 +90,8 @@ class MoveScheduler:
             return None
         if is_due:
             await self._throttles.verify(view, self._active)
+            # A check that fails stays due, so that the run does not alternate between pausing and continuing.
+            self._measure_at = time.monotonic() + _MEASURE_FACTOR * self._context.patience.poll_s
         reason = self._throttles.removals.pause or await self._check_health(view, baseline)
         if reason is None:
             await self._start(view, baseline)
@@ -104,7 +106,6 @@ class MoveScheduler:
         admin, running = self._context.admin, [move for move in self._in_flight if view.is_running(move)]
         disks = await read_disks(admin, running, view.up)
         self.meter.measure(disks, filter(view.is_running, self._active), time.monotonic())
-        self._measure_at = time.monotonic() + _MEASURE_FACTOR * self._context.patience.poll_s
         await self._withdraw(await find_overfilling(admin, disks, running, self._journal.settings.limit))
 
     async def _withdraw(self, reasons: Mapping[TopicPartition, str]) -> list[TopicPartition]:
