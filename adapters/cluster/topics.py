@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from heapq import merge
 from itertools import accumulate, chain, compress
@@ -151,10 +151,44 @@ class Topic:
 
     @property
     def replication_factor(self) -> int | None:
-        """Return the replica count of partition 0, or None if its state is not loaded."""
+        """Return the replica count of the first partition that is not being reassigned, or None if it is unknown.
+
+        A moving partition lists its old and new replicas together. If all are moving, one that is waiting for a
+        single replica shows the factor by its ISR.
+        """
         if not self.table:
             return None
-        return len(lookup_replicas(column(self.table, Column.REPLICAS)[0])) or None
+        replicas = column(self.table, Column.REPLICAS)
+        settled = set(range(len(replicas))).difference(self.moving) if self.moving else (0,)
+        if settled:
+            return len(lookup_replicas(replicas[min(settled)])) or None
+        counts = (
+            (len(lookup_replicas(listed)), len(lookup_replicas(isr)))
+            for listed, isr in zip(replicas, column(self.table, Column.ISR), strict=True)
+        )
+        return min((in_sync for listed, in_sync in counts if listed - in_sync <= 1), default=0) or None
+
+    @property
+    def health_without_moves(self) -> PartitionHealth:
+        """Return the health counts, less the partitions that lack only the replicas which are being added."""
+        health = self.health
+        if not (self.moving and health.troubled):
+            return health
+        moving, isr, factor = set(self.moving), column(self.table, Column.ISR), self.replication_factor or 0
+        copying = [
+            which
+            for index, which in self.troubles()
+            if index in moving
+            and which in (PartitionClass.AT_MIN_ISR, PartitionClass.UNDER_REPLICATED)
+            and len(lookup_replicas(isr[index])) >= factor
+        ]
+        return replace(
+            health,
+            at_min_isr=health.at_min_isr - copying.count(PartitionClass.AT_MIN_ISR),
+            under_replicated=health.under_replicated - len(copying),
+            unjudged=max(0, health.unjudged - len(copying)),
+            troubled=health.troubled - len(copying),
+        )
 
 
 def precompute_health(topics: Iterable[Topic]) -> None:

@@ -147,7 +147,7 @@ def _health_label(topic: Topic, snapshot: ClusterSnapshot) -> TextRun:
     return (
         TextRun(describe_deletion(topic, snapshot), Tone.WARN)
         if topic.is_deleting
-        else topic_health_text(topic.health)
+        else topic_health_text(topic.health_without_moves)
     )
 
 

@@ -259,7 +259,9 @@ def _fixed_cells(topic: Topic) -> tuple[TextRun, ...]:
         TextRun(number(topic.partition_count)),
         TextRun(number(topic.replication_factor), value=topic.replication_factor),
         TextRun(number(topic.settings.min_isr), Tone.MUTED),
-        TextRun(BEING_DELETED, Tone.WARN) if topic.is_deleting else topic_health_text(topic.health),
+        TextRun(BEING_DELETED, Tone.WARN)
+        if topic.is_deleting
+        else topic_health_text(topic.health_without_moves),
         TextRun(retention_label(topic), Tone.MUTED, value=_effective_retention_ms(topic)),
     )
 
