@@ -125,6 +125,12 @@ class PartitionReader:
         )
         return {partition: result for (_, partition), result in results.items()}
 
+    async def first_timestamps(self, partitions: Iterable[int]) -> dict[int, int]:
+        """Return the timestamp in ms of each partition's first record, omitting those that cannot be read."""
+        name = self.topic.name
+        search = await self._client.search_offsets({name: list(partitions)}, 0, self._leaders)
+        return {partition: record.timestamp_ms for partition, record in search.found[name].items()}
+
     async def ranges(
         self, partitions: Iterable[int] | None = None
     ) -> dict[int, ReadableRange | AdapterError]:

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 import random
+import time
 from collections import Counter
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
 import pytest
+from confluent_kafka import TopicPartition
+from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import Real
@@ -117,3 +120,20 @@ def test_a_masked_key_field_on_a_compacted_topic(
     ]
     assert all("berlin" in output and "secret" not in output for output in outputs)
     assert "Compaction removes" in outputs[0]
+
+
+def test_a_hot_partition_that_has_lost_its_older_records(real: Real, new_topic: NewTopic) -> None:
+    topic, began_ms = new_topic(3, 1), round(time.time() * 1000) - 60_000
+    pen = Pen(real.cluster.bootstrap_servers, topic)
+    for number in range(5_000):
+        partition = max(0, number % 10 - 7)
+        pen.write(
+            b"k%d" % number if partition else b"hot", b"v", partition=partition, timestamp=began_ms + number
+        )
+    pen.flush()
+    admin = AdminClient({"bootstrap.servers": real.cluster.bootstrap_servers})
+    for deletion in admin.delete_records([TopicPartition(topic, 0, 3_500)]).values():
+        deletion.result(SERVER_PATIENCE_S)
+    found = sample(real, topic)
+    assert (found["cause"], found["skew"]) == ("hot-key", pytest.approx(2.4, abs=0.05))
+    assert found["window_s"] < 3_600

@@ -48,6 +48,10 @@ def with_skew(stats: KeyStats, window: WriteWindow, tally: Tally) -> KeyStats:
         return replace(stats, explanation="The topic has no records.")
     busiest = max(window.written, key=lambda partition: len(window.written[partition]))
     share = len(window.written[busiest]) / window.total
+    if window.trimmed and stats.partition_count > 1 and not is_skewed(share, stats.partition_count):
+        return replace(
+            stats, explanation="The skew is unknown, because records of this period have been deleted."
+        )
     skew = Skew(share * stats.partition_count, busiest, share)
     cause, explanation, advice = _diagnose(stats, skew, window, tally)
     return replace(stats, skew=skew, cause=cause, explanation=explanation, advice=advice)

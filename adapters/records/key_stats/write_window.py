@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
@@ -24,6 +25,8 @@ class WriteWindow(NamedTuple):
     """`written` without the offsets that an open transaction holds back."""
     errors: Mapping[int, AdapterError]
     """The error of each partition whose offsets are unknown."""
+    trimmed: tuple[int, ...] = ()
+    """The partitions that may have lost records of the period to retention, and so look quieter than they were."""
 
     @property
     def total(self) -> int:
@@ -37,7 +40,8 @@ class WriteWindow(NamedTuple):
 async def find_write_window(reader: PartitionReader, now: float, windows_s: Sequence[float]) -> WriteWindow:
     """Return the first of the windows that has enough records to compare the partitions.
 
-    All retained records are used instead if no window has enough, or if timestamps cannot locate a window.
+    All retained records are used instead if no window has enough, or if timestamps cannot locate a window. A window
+    is shortened to the period that all partitions retain.
     """
     results = await reader.ranges()
     logs = {partition: log for partition, log in results.items() if isinstance(log, ReadableRange)}
@@ -55,8 +59,23 @@ async def find_write_window(reader: PartitionReader, now: float, windows_s: Sequ
         if starts is None:
             break
         if (window := _window(seconds, starts, logs, errors)).total >= enough:
-            return window
-    return retained
+            return await _without_trimmed(reader, window, logs, now)
+    return await _without_trimmed(reader, retained, logs, now)
+
+
+async def _without_trimmed(
+    reader: PartitionReader, window: WriteWindow, logs: Mapping[int, ReadableRange], now: float
+) -> WriteWindow:
+    """Return the part of a window that no partition has lost records of, if that has enough records."""
+    if not window.trimmed or len(logs) == 1:
+        return window
+    oldest = await reader.first_timestamps(window.trimmed)
+    if len(oldest) < len(window.trimmed):
+        return window
+    since = (max(oldest.values()) + 1) / 1000  # Deleted records may share the first one's millisecond.
+    starts = await _offsets_since(reader, list(logs), since)
+    shorter = _window(max(1, math.ceil(now - since)), starts or {}, logs, window.errors)
+    return shorter if shorter.total >= MIN_RECORDS_PER_PARTITION * len(logs) else window
 
 
 async def _offsets_since(
@@ -81,4 +100,10 @@ def _window(
         end = max(log.offsets.stop, log.held_back.stop)
         start = max(log.offsets.start, starts.get(partition, end))
         written[partition], readable[partition] = range(start, end), range(start, log.offsets.stop)
-    return WriteWindow(seconds, written, readable, errors)
+    # A partition with only a few records is quiet, and its older records have simply expired.
+    trimmed = tuple(
+        partition
+        for partition, offsets in written.items()
+        if 0 < offsets.start == logs[partition].offsets.start and len(offsets) >= MIN_RECORDS_PER_PARTITION
+    )
+    return WriteWindow(seconds, written, readable, errors, trimmed)
