@@ -72,6 +72,8 @@ class TopicFacts:
     """Whether the end offsets were seen to advance within the idle time."""
     windows: dict[int, Records] = field(default_factory=dict)
     """The first records of the last so many milliseconds."""
+    retained_ms: int | None = None
+    """The window that all partitions retain, if `retention.bytes` has deleted records of the last hour."""
     future: Records = field(default_factory=dict)
     oldest: Records = field(default_factory=dict)
     overdue: dict[int, FindingKind] = field(default_factory=dict)

@@ -11,6 +11,7 @@ TIMESTAMP_LIMIT: Final = "message.timestamp.after.max.ms"
 KEYS: Final = (
     "cleanup.policy", "retention.ms", "retention.bytes", "segment.ms", "segment.bytes", "max.message.bytes",
     "min.cleanable.dirty.ratio", "remote.storage.enable", "confluent.tier.enable", TIMESTAMP_LIMIT,
+    "min.insync.replicas",
 )  # fmt: skip
 
 
@@ -28,6 +29,7 @@ class LogConfig:
     is_tiered: bool
     has_timestamp_limit: bool
     """Whether the brokers know `TIMESTAMP_LIMIT`, which they do from Kafka 3.6."""
+    min_isr: int | None = None
 
     @property
     def keeps_forever(self) -> bool:
@@ -49,6 +51,7 @@ def parse_log_config(texts: Mapping[str, str]) -> LogConfig | None:
             dirty_ratio=float(texts["min.cleanable.dirty.ratio"]),
             is_tiered="true" in (texts.get("remote.storage.enable"), texts.get("confluent.tier.enable")),
             has_timestamp_limit=TIMESTAMP_LIMIT in texts,
+            min_isr=int(texts["min.insync.replicas"]) if "min.insync.replicas" in texts else None,
         )
     except (KeyError, ValueError):
         return None

@@ -40,6 +40,7 @@ class FindingKind(StrEnum):
     CLEANER_STALLED = "cleaner-stalled"
     OFFSETS_BLOATED = "offsets-bloated"
     SKEWED = "skewed"
+    NO_SPARE_REPLICA = "no-spare-replica"
     UNKNOWN = "unknown"
     """The topic could not be checked."""
 
@@ -146,6 +147,14 @@ class Skew:
 
 
 @frozen
+class Replication:
+    """A topic's replication factor and its `min.insync.replicas`."""
+
+    factor: int
+    min_isr: int
+
+
+@frozen
 class Unchecked:
     """The reason why a topic could not be checked."""
 
@@ -154,7 +163,7 @@ class Unchecked:
 
 Evidence: TypeAlias = (
     "Usage | FutureRecords | ExpiredRecords | SizeLimit | Growth | PartitionTransaction | LargePartition"
-    " | UnevenReplicas | Skew | Unchecked"
+    " | UnevenReplicas | Skew | Replication | Unchecked"
 )
 
 

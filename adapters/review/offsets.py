@@ -66,6 +66,12 @@ class OffsetReader:
             cluster, DAY_MS, lambda facts: facts.name in skewed or retention.needs_growth(facts)
         )
         await self._read_window(cluster, skew.SHORT_WINDOW_MS, lambda facts: facts.name in skewed)
+        since = {name: at for name in skewed if (at := skew.retained_since(self._topics[name], cluster))}
+        for facts, found in await self.search(
+            since, lambda facts: facts.starts if facts.name in since else ()
+        ):
+            facts.retained_ms = cluster.now_ms - since[facts.name]
+            facts.windows[facts.retained_ms] = found
 
     async def read_ages(self, cluster: ClusterFacts) -> None:
         """Find the future records, the extent of expired ones, and the timestamps that findings rely on."""

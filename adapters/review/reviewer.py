@@ -21,6 +21,7 @@ from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.review.blocking import BlockingTransactions
 from ktui.adapters.review.compaction import find_compaction_problems
 from ktui.adapters.review.consumers import GroupSurvey, read_traffic
+from ktui.adapters.review.durability import find_no_spare_replica
 from ktui.adapters.review.facts import ClusterFacts, TopicFacts
 from ktui.adapters.review.model import (
     DEFAULT_IDLE_MS,
@@ -38,7 +39,13 @@ from ktui.adapters.review.skew_causes import with_skew_causes
 from ktui.adapters.review.storage import check_hidden_topics, read_configs, read_sizes
 from ktui.adapters.review.unused import find_unused
 
-_RULES: Final = (find_retention_problems, find_compaction_problems, find_unused, find_skew)
+_RULES: Final = (
+    find_retention_problems,
+    find_compaction_problems,
+    find_unused,
+    find_skew,
+    find_no_spare_replica,
+)
 _STEPS: Final = 5
 
 

@@ -25,6 +25,18 @@ def may_be_skewed(facts: TopicFacts, cluster: ClusterFacts) -> bool:
     return skew is None or is_skewed(skew.share, count)
 
 
+def retained_since(facts: TopicFacts, cluster: ClusterFacts) -> int | None:
+    """Return the time since which no partition has lost records to `retention.bytes`, if that is in the last hour."""
+    if facts.config is None or facts.config.retention_bytes is None:
+        return None
+    trimmed = [
+        record.timestamp_ms + 1  # Deleted records may share the first one's millisecond.
+        for index, record in facts.windows[HOUR_MS].items()
+        if 0 < facts.starts[index] == record.offset <= facts.ends[index] - MIN_RECORDS_PER_PARTITION
+    ]
+    return max(trimmed) if trimmed and max(trimmed) < cluster.now_ms else None
+
+
 def find_skew(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
     """Yield a finding if one partition is much busier than the mean in every window that can be measured.
 
@@ -32,7 +44,8 @@ def find_skew(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
     """
     if SHORT_WINDOW_MS not in facts.windows or not may_be_skewed(facts, cluster):
         return
-    measured = (_measure(facts, cluster, window_ms) for window_ms in (HOUR_MS, SHORT_WINDOW_MS, DAY_MS))
+    windows_ms = (facts.retained_ms or HOUR_MS, SHORT_WINDOW_MS, DAY_MS)
+    measured = (_measure(facts, cluster, window_ms) for window_ms in windows_ms)
     skews = [skew for skew in measured if skew is not None]
     if skews and all(is_skewed(skew.share, len(skew.records)) for skew in skews):
         skew = skews[0]

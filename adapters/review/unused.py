@@ -72,7 +72,9 @@ def find_unused(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
         is_fetched=is_fetched,
         is_dead_letter=is_dead_letter,
     )
-    yield Finding(facts.name, kind, footprint, usage, facts.config)
+    # A topic that is still written may well have a consumer that commits no offsets.
+    is_written = kind in (FindingKind.NO_CONSUMER_SEEN, FindingKind.ABANDONED_GROUP)
+    yield Finding(facts.name, kind, footprint, usage, facts.config, is_reclaimable=not is_written)
 
 
 def _classify(

@@ -18,6 +18,7 @@ from ktui.adapters.review.model import (
     FutureRecords,
     Growth,
     LargePartition,
+    Replication,
     SizeLimit,
     Skew,
     TopicReview,
@@ -77,6 +78,8 @@ def explain(finding: Finding, review: TopicReview) -> Explanation:
         return Explanation(evidence.reason, f"Not checked: {evidence.reason.rstrip('.')}.", fix)
     if isinstance(evidence, Skew):
         return _skewed(finding, evidence)
+    if isinstance(evidence, Replication):
+        return _no_spare_replica(finding, evidence)
     assert config is not None, "every other rule needs the topic's configs"
     match evidence:
         case Usage():
@@ -331,10 +334,11 @@ def _large_partition(finding: Finding, large: LargePartition, config: LogConfig)
 
 def _skewed(finding: Finding, skew: Skew) -> Explanation:
     """Explain a skew, with its cause if a sample shows one."""
+    period = age(skew.window_ms / 1000) if skew.window_ms % MINUTE_MS else duration_ms(skew.window_ms)
     summary = f"partition {skew.busiest} gets {skew.ratio:.1f} times the mean"
     evidence = (
         f"Partition {skew.busiest} of {len(skew.records):,} received {skew.share:.0%} of the "
-        f"{sum(skew.records):,} records of the last {duration_ms(skew.window_ms)}."
+        f"{sum(skew.records):,} records of the last {period}."
     )
     fix, sample = "Sample its keys to find the cause.", skew.sample
     if sample is not None and sample.advice is not None:
@@ -343,6 +347,32 @@ def _skewed(finding: Finding, skew: Skew) -> Explanation:
     elif skew.sample_error is not None:
         evidence += f" Its keys could not be sampled: {skew.sample_error.rstrip('.')}."
     return Explanation(summary, evidence, fix, ("topic", "keys", Positional(finding.topic)))
+
+
+def _no_spare_replica(finding: Finding, replication: Replication) -> Explanation:
+    """Explain a min ISR that requires every replica. The command never leaves a write on only one broker."""
+    factor, min_isr, key = replication.factor, replication.min_isr, "min.insync.replicas"
+    if factor > 2:
+        fix, command = f"Lower {key} to {factor - 1}, or add replicas.", _set_config(finding, key, factor - 1)
+    else:
+        fix = (
+            f"Raise the replication factor to {min_isr + 1}. A min ISR of 1 could lose acknowledged records."
+        )
+        command = (
+            "partition",
+            "reassign",
+            "--topic",
+            finding.topic,
+            "--replication-factor",
+            str(min_isr + 1),
+        )
+    return Explanation(
+        f"RF {factor}, min ISR {min_isr}: a restart blocks writes",
+        f"It has {factor} replicas and {key}={min_isr}, so writes with acks=all fail while any replica is down.",
+        fix,
+        command,
+        config_key=key,
+    )
 
 
 def _set_config(finding: Finding, key: str, value: int) -> tuple[str, ...]:

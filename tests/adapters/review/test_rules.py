@@ -13,7 +13,7 @@ from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.shell_words import join_ktui_args
 from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
 from ktui.adapters.review.model import DAY_MS, HOUR_MS, MINUTE_MS, FindingKind, reclaimable_bytes
-from ktui.tui.text.topic_review import explain
+from ktui.tui.text.topic_review import describe_totals, explain
 from tests.adapters.review.simulated import NOW_MS, Log, Simulated, review_of
 from tests.tui.builders import GIB, topic
 
@@ -60,6 +60,8 @@ HEALTHY: Final = {
         [Log([3 * MINUTE_MS] * 10 + [0] * 5, sizes=20 * GIB)], {"retention.ms": MINUTE_MS}
     ),
     "within retention.bytes and a segment": Simulated([Log(FRESH, sizes=11 * GIB)], {"retention.bytes": 10 * GIB}),
+    "a spare replica": Simulated([Log(FRESH)], {"min.insync.replicas": 2}),
+    "even, and trimmed by size": Simulated([Log([2 * MINUTE_MS, *FRESH * 20], 900)] * 4, {"retention.bytes": GIB}),
     "even": Simulated(spread(190, 100, 100, 100)),
     "too few records for skew": Simulated(spread(390, 1, 1, 1)),
     "a burst": Simulated([Log([2 * HOUR_MS] * 900 + [MINUTE_MS] * 500), *spread(900, 900, 900, age_ms=2 * HOUR_MS)]),
@@ -114,6 +116,17 @@ WASTEFUL: Final = {
         "transaction list --topic __consumer_offsets",
     ),
     "skewed": (Simulated(spread(10, 500, 10, 0)), "skewed", "topic keys orders"),
+    "skewed, and trimmed by size": (
+        Simulated(
+            [Log([2 * MINUTE_MS, *FRESH * 50], 9_000), *[Log([3 * MINUTE_MS] * 490 + FRESH)] * 3],
+            {"retention.bytes": GIB},
+        ),
+        "skewed", "topic keys orders",
+    ),
+    "min ISR equal to RF": (
+        Simulated([Log(FRESH)], {"min.insync.replicas": 3}), "no-spare-replica",
+        "config set --topic orders min.insync.replicas=2",
+    ),
     "hidden groups": (Simulated([Log()], groups=(), groups_gap="denied"), "unknown", None),
     "silent leader": (Simulated([Log(), Log(error=NoResponseError("timeout"))], groups=()), "unknown", None),
     "no timestamps": (Simulated([Log([None] * 5)], groups=()), "unknown", None),
@@ -166,11 +179,11 @@ async def test_bytes_cover_all_replicas_and_count_once() -> None:
         ("no-consumer-seen", 3_300, None),
         ("future-timestamp", 1_500, 1),
     ]
-    assert reclaimable_bytes(findings) == 3_300
+    assert reclaimable_bytes(replace(finding, is_reclaimable=True) for finding in findings) == 3_300
 
 
 async def test_a_replica_without_a_size_makes_the_bytes_unknown() -> None:
-    (finding,) = await Simulated([Log(FRESH, sizes=(5, 5))], groups=()).findings()
+    (finding,) = await Simulated([Log(OLD, sizes=(5, 5))], groups=()).findings()
     assert (finding.footprint.bytes, reclaimable_bytes([finding])) == (None, None)
 
 
@@ -220,3 +233,8 @@ async def test_a_failed_topic_is_not_searched_again() -> None:
     topic = Simulated([Log(FRESH), Log(error=NoResponseError("timeout"))])
     await topic.findings()
     assert topic.searches == [OffsetSpec.LATEST]
+
+
+async def test_a_topic_that_is_being_written_is_not_offered_as_free_space() -> None:
+    review = review_of(*await Simulated([Log(FRESH, sizes=GIB)], groups=()).findings())
+    assert describe_totals(review, review.findings).endswith("1 finding")

@@ -17,7 +17,7 @@ RowKey: TypeAlias = tuple[str, FindingKind]
 
 COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=16, holds_names=True),
-    ColumnSpec("size", "SIZE", 6, Align.RIGHT, unit="bytes"),
+    ColumnSpec("size", "AFFECTED", 9, Align.RIGHT, label="size", unit="bytes"),
     ColumnSpec("kind", "FINDING", max(map(len, FindingKind))),
     ColumnSpec("summary", "SUMMARY", 50, grow=True, min_width=22),
 )
@@ -27,9 +27,10 @@ _TONES: Final = {
     FindingKind.COMPACTION_BLOCKED: Tone.WARN,
     FindingKind.CLEANER_STALLED: Tone.WARN,
     FindingKind.OFFSETS_BLOATED: Tone.WARN,
+    FindingKind.NO_SPARE_REPLICA: Tone.WARN,
     FindingKind.UNKNOWN: Tone.MUTED,
 }
-"""Faults that make a topic grow without limit stand out."""
+"""Faults that make a topic grow without limit or reject writes stand out."""
 _LABEL_WIDTH: Final = 10
 
 
