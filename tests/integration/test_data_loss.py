@@ -7,14 +7,16 @@ import shlex
 import time
 from collections.abc import Iterator
 from contextlib import closing
+from datetime import datetime
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 import pytest
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.groups.health import FAR_BEHIND_S
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.last_writes import fetch_last_writes
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -23,11 +25,11 @@ from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import Real
 from tests.integration.test_topic_review import DAY_S, HOUR_S, Json, Writer, findings
 from tests.support.clients.independent import wait_until
-from tests.support.live import target
+from tests.support.live import Live, target
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.maven import cached_artifact
 
-pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.kraft, pytest.mark.timeout(900)]
 
 STORAGE: Final = LockedJar(
     "org.apache.kafka",
@@ -37,6 +39,7 @@ STORAGE: Final = LockedJar(
 )
 INDEX: Final = "__remote_log_metadata"
 RECORDS: Final = 50
+SLACK_S: Final = 15.0
 MIB: Final = 1 << 20
 
 
@@ -190,6 +193,28 @@ def test_a_consumer_without_membership_is_in_use(real: Real, topic: str) -> None
         assert ("will overwrite" in warnings, left in warnings) == (True, False), change
 
 
+def test_a_group_counts_as_stopped_only_minutes_after_its_last_commit(real: Real, topic: str) -> None:
+    """Its next record is two hours old, but the group is dated by its last commit."""
+    writer, key = Writer(real), f"group-behind:{topic}"
+    writer.topic(topic, ages_s=[2 * HOUR_S] * RECORDS)
+    writer.commit(topic, topic, 5)
+    committed_at = time.time()
+
+    def is_dated(state: Any) -> bool:
+        return (problem := state.problems.by_key.get(key)) is not None and not problem.is_at_least
+
+    with Live(target(real.cluster.bootstrap_servers)) as live:
+        live.wait(lambda _: is_dated(live.feed.picture), FAR_BEHIND_S + SERVER_PATIENCE_S)
+        assert time.time() - committed_at > FAR_BEHIND_S - SLACK_S
+        assert live.feed.picture.problems.by_key[key].since == pytest.approx(committed_at, abs=SLACK_S)
+        problems = json.loads(real.ktui("status", "--json", "--groups").stdout)["wrong"]
+        (note,) = (problem for problem in problems if problem["key"] == key)
+        assert (note["severity"], note["next"]) == ("note", f"ktui group why {topic}")
+        assert datetime.fromisoformat(note["since"]).timestamp() == pytest.approx(committed_at, abs=SLACK_S)
+        writer.commit(topic, topic, RECORDS)
+        live.wait(lambda _: key not in live.feed.picture.problems.by_key)
+
+
 def test_a_timestamp_two_hours_ahead_gets_no_advice_that_deletes(real: Real, topic: str) -> None:
     Writer(real).topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, [0, -2.5 * HOUR_S, 0])
     finding = review(real, topic, "future-timestamp")
@@ -213,7 +238,9 @@ def test_deleting_by_offset_frees_a_segment_with_a_future_timestamp(real: Real, 
 
 def test_the_fix_for_long_segments_deletes_only_expired_records(real: Real, topic: str) -> None:
     writer = Writer(real)
-    writer.topic(topic, {"retention.ms": str(HOUR_S * 1000)}, [*[3 * HOUR_S] * 9, HOUR_S - SERVER_PATIENCE_S])
+    writer.topic(
+        topic, {"retention.ms": str(HOUR_S * 1000)}, [*[3 * HOUR_S] * 9, HOUR_S - SERVER_PATIENCE_S / 4]
+    )
     follow(real, review(real, topic, "long-segments"))
     wait_until(
         lambda: real.client.settings(topic).get("segment.ms") == "3600000", SERVER_PATIENCE_S, "it is set"

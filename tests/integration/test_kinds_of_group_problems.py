@@ -16,7 +16,7 @@ from threading import Event
 from typing import Any, Final
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.problems.model import Problem
@@ -113,16 +113,6 @@ class GroupsIll:
 
         return Ill((f"amber group-behind:{name}",), since, heal, {"behind_s": HOUR_S})
 
-    def left(self) -> Ill:
-        """Its next record is two hours old, but the group is dated by its last commit."""
-        groups = self._groups
-        name = groups.topic()
-        self._write(name, 20, time.time() - 2 * HOUR_S)
-        consumer = Consumer({"bootstrap.servers": groups.servers, "group.id": name, "log_level": 0})
-        consumer.commit(offsets=[TopicPartition(name, 0, 5)], asynchronous=False)
-        consumer.close()
-        return Ill((f"note group-behind:{name}",), time.time(), lambda: _ignore(groups.join(READER, name)))
-
     def waits(self) -> Ill:
         """For the end of a transaction whose producer is gone."""
         groups = self._groups
@@ -134,11 +124,6 @@ class GroupsIll:
         for _ in range(count):
             producer.produce(topic, b"v", partition=0, timestamp=round(1_000 * at))
         assert producer.flush(SERVER_PATIENCE_S) == 0
-
-
-def _ignore(leave: Callable[[], None]) -> None:
-    """It stays until the end of the test."""
-    del leave
 
 
 class Console:
@@ -202,7 +187,7 @@ def test_groups_go_wrong_and_get_well(
         groups.write(busy, {0: 5, 1: 5})
         deployments = deploying.submit(deployed_again_and_again, groups, busy, is_over)
         try:
-            ill = [makes.stuck(), makes.losing(), makes.behind(), makes.creeps(), makes.left(), makes.waits()]
+            ill = [makes.stuck(), makes.losing(), makes.behind(), makes.creeps(), makes.waits()]
             wanted, began = {row for one in ill for row in one.rows}, time.monotonic()
             rows = console.wait("all are ill", lambda rows: all(_is_dated(rows.get(row)) for row in wanted))
             report("groups in trouble are in the list", f"{time.monotonic() - began:.1f} s")
