@@ -257,6 +257,8 @@ class Drill:
             if time.monotonic() > deadline:
                 self.record(f"{name}: {'; '.join(found)}", screen)
                 return
+            if name == "Partitions":
+                self.truth.refresh()  # sessions can expire some time after ZooKeeper has resumed
             time.sleep(0.3)
 
     def has_written(self) -> bool:

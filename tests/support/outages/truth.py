@@ -37,7 +37,7 @@ class ClusterTruth:
         self.majority_losses = 0
         self.writers: list[PartitionWriter] = []
         self.leaders: dict[str, int] = {}
-        """The leader of each partition whose leader is running, as of the last step."""
+        """The leader of each partition whose leader is running, as of the last `refresh`."""
         self.settled_at = 0.0
 
     def inject(self, action: FaultAction, name: str) -> None:
@@ -82,10 +82,11 @@ class ClusterTruth:
         """Wait until Kafka has reacted to the faults as far as it can."""
         self.leaders = {}
         if self.running(self.brokers):
-            wait_until(self._has_settled, SERVER_PATIENCE_S, f"Kafka has reacted to {self.faults}")
+            wait_until(self.refresh, SERVER_PATIENCE_S, f"Kafka has reacted to {self.faults}")
         self.settled_at = time.monotonic()
 
-    def _has_settled(self) -> bool:
+    def refresh(self) -> bool:
+        """Read the leaders again, and return whether Kafka has settled."""
         time.sleep(_POLL_S)
         running = self.running(self.brokers)
         try:
