@@ -20,8 +20,8 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui.adapters.cluster.node_states import without_down_controller
 from ktui.adapters.cluster.problems.brokers import check_cluster_mismatch
+from ktui.adapters.cluster.problems.node_states import without_down_controller
 from ktui.adapters.cluster.served_topics import ServedTopics
 from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError, WrongClusterError
 from ktui.adapters.live.connect import LiveCluster, make_cluster, require_one_cluster

@@ -45,8 +45,8 @@ from ktui.adapters.cluster.model import (
     Mode,
     is_same_snapshot,
 )
-from ktui.adapters.cluster.node_states import without_down_controller
 from ktui.adapters.cluster.problem_times import PartitionProblemTracker
+from ktui.adapters.cluster.problems.node_states import without_down_controller
 from ktui.adapters.cluster.reducer_observer import ReducerObserver
 from ktui.adapters.cluster.served_topics import ServedTopics
 from ktui.adapters.cluster.source_states import SourceStateStore

@@ -9,9 +9,9 @@ from enum import StrEnum
 from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.cluster.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.partitions import NO_LEADER, Partition
-from ktui.adapters.cluster.stalls import Stalls
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen

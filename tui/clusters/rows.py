@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
-from ktui.adapters.cluster.node_states import count_brokers_up
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
 from ktui.adapters.problems.model import ProblemKind, Severity
 from ktui.tui.clusters.day_bar import day_bar

@@ -14,7 +14,7 @@ from ktui.adapters.cluster.problems.controllers import (
     unresponsive_controllers,
 )
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
-from ktui.adapters.cluster.stalls import count_stalled
+from ktui.adapters.cluster.problems.stalls import count_stalled
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.frozen import frozen

@@ -6,7 +6,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.config import is_production
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.node_states import count_brokers_up
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.application_rate import split_produce_rate

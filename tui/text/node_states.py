@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.cluster.node_states import NodeCondition, NodeHealth
-from ktui.adapters.cluster.stalls import Stalls
+from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.labels import CONTROLLER_SYMBOL

@@ -19,7 +19,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui.adapters.cluster.node_states import NodeCondition, broker_health
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health
 from ktui.adapters.cluster.problems.replica_deficits import (
     DeficitCounts,
     ReplicaDeficit,

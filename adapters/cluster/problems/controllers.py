@@ -16,7 +16,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
-from ktui.adapters.cluster.stalls import count_stalled
+from ktui.adapters.cluster.problems.stalls import count_stalled
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,

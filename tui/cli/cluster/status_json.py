@@ -10,8 +10,8 @@ from typing import Any
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
 from ktui.adapters.cluster.model import REASSIGNMENTS, Broker, ClusterSnapshot, QuorumReplica, ReadFailure
-from ktui.adapters.cluster.node_states import broker_health
 from ktui.adapters.cluster.partitions import Partition, partition_at
+from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.times import MAX_TIMESTAMP_S
 from ktui.tui.text.unsupported import unsupported_data

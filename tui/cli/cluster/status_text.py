@@ -17,7 +17,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui.adapters.cluster.node_states import NodeCondition, broker_health, brokers_in
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, brokers_in
 from ktui.tui.cli.cluster.status_json import (
     ClassifiedPartition,
     count_unhealthy_partitions,

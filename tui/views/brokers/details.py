@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
-from ktui.adapters.cluster.node_states import broker_health
+from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.tui.cells.loss_lines import loss_line
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage
-from ktui.adapters.cluster.node_states import (
+from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     NodeHealth,
     broker_health,

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode, QuorumReplica
-from ktui.adapters.cluster.node_states import NodeCondition, broker_health, voter_health
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, voter_health
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import shared_scale_max, sparkline_samples
 from ktui.tui.text.formats import UNKNOWN, number, rate

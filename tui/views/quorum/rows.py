@@ -13,14 +13,14 @@ from ktui.adapters.cluster.model import (
     Quorum,
     QuorumReplica,
 )
-from ktui.adapters.cluster.node_states import (
+from ktui.adapters.cluster.problems.controllers import check_controllers
+from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     broker_health,
     observer_health,
     probed_voter_health,
     voter_health,
 )
-from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.problems.model import Problem
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.stalls import Stalls
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.tui.cells.byte_rates import format_byte_rate

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.stalls import Stalls
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.problems.model import ProblemKind, ProblemSubject, problem_key
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot

@@ -12,8 +12,8 @@ from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster.health import PartitionClass, classify_by_numbers
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
 from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 from ktui.frozen import frozen
