@@ -18,6 +18,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.elections import plan_text
 from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
+from ktui.adapters.changes.elections.stale_leaders import require_live_leaders
 from ktui.adapters.changes.elections.survey import (
     read_candidates,
     read_commits,
@@ -105,6 +106,10 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
 
     async def plan(self, context: PlanContext, change: ElectUnclean) -> PlanDraft:
         topic = await require_topic(context.admin, change.topic)
+        selected = frozenset(change.partitions)
+        leaders = {row.leader for row in topic.partitions if not selected or row.index in selected}
+        if all(leader >= 0 for leader in leaders):
+            await require_live_leaders(context.admin.client, topic.name, leaders)
         offline = await survey_offline_partitions(context.admin, topic, _offline_indexes(topic, change))
         _require_predictable(topic.name, offline)
         electable = tuple(partition.index for partition in offline if partition.candidates)

@@ -235,6 +235,15 @@ async def test_a_broker_that_returns_during_the_election_is_reported(
     assert "not 2 as planned" in outcome.notes[0]
 
 
+async def test_a_dead_leader_in_stale_metadata_is_not_a_leader(
+    admin: FakeAdmin, operator_of: Executors
+) -> None:
+    with_offline_orders(admin)
+    admin.dead = {2}
+    with pytest.raises(RequestError, match="needs an active controller"):
+        await operator_of().plan(ElectUnclean("orders", (1,)))
+
+
 async def test_there_must_be_an_offline_partition_with_a_live_replica(
     admin: FakeAdmin, operator_of: Executors
 ) -> None:
