@@ -47,6 +47,7 @@ from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.partitions import partitions as partitions_in
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
     ConnectionLostError,
@@ -483,9 +484,11 @@ async def _offset_ranges(
     link: Link, led: Mapping[str, Sequence[int]], *, read_committed: bool
 ) -> dict[TopicPartition, OffsetRange | AdapterError]:
     """Return the earliest and latest offsets of one leader's partitions."""
-    # Both offsets only grow, so in this order the range is never negative.
-    firsts = await _list_offsets(link, led, OffsetSpec.EARLIEST)
-    ends = await _list_offsets(link, led, OffsetSpec.LATEST, read_committed=read_committed)
+    # Both offsets only grow, and a link keeps its requests in order, so the range is never negative.
+    firsts, ends = await gather_pair(
+        _list_offsets(link, led, OffsetSpec.EARLIEST),
+        _list_offsets(link, led, OffsetSpec.LATEST, read_committed=read_committed),
+    )
     return {key: _offset_range(first, ends[key]) for key, first in firsts.items() if key in ends}
 
 

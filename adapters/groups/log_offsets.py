@@ -15,6 +15,7 @@ from ktui.adapters.client.requests.offsets.wire import EARLIEST, LATEST, MAX_PAR
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER, Column, column
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps, run_steps_sync, step_chunks
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
@@ -105,8 +106,9 @@ def merge_ranges(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
 
 async def fetch_ranges(pool: OffsetsLinks, leader: int, parts: Parts) -> LeaderRanges:
     """Fetch the start and end offsets of the partitions from their leader. Raises AdapterError."""
-    ends = await end_offsets(pool, leader, parts)
-    return LeaderRanges(ends, await start_offsets(pool, leader, parts))
+    return LeaderRanges(
+        *await gather_pair(end_offsets(pool, leader, parts), start_offsets(pool, leader, parts))
+    )
 
 
 async def ranges_at_new_leaders(

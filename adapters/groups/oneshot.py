@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
@@ -30,8 +30,15 @@ from ktui.adapters.groups.log_offsets import (
     offsets_in_partitions,
     ranges_at_new_leaders,
 )
-from ktui.adapters.groups.model import GroupDetail, GroupListing
-from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, batches, find_topic_consumers, read_groups
+from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupType
+from ktui.adapters.groups.reading import (
+    GROUPS_PER_REQUEST,
+    GroupReport,
+    batches,
+    find_topic_consumers,
+    read_groups,
+    without_nonexistent_partitions,
+)
 from ktui.adapters.groups.store import GroupStore
 from ktui.adapters.groups.unread import read_first_records
 
@@ -53,9 +60,12 @@ class GroupReader(GroupLister):
         *,
         timeout_s: float,
         read_habits: ReadCommitPatterns | None = None,
+        load_topics: Callable[[Iterable[str]], Awaitable[ClusterSnapshot]] | None = None,
     ) -> None:
+        """Pass `load_topics` if the snapshot lacks topics. It returns one that includes those that it is given."""
         super().__init__(pool, snapshot, timeout_s=timeout_s)
         self._pool = pool
+        self._load_topics = load_topics
         self._timeout_s = timeout_s
         self._read_habits = read_habits
         """Reads the commit log of groups that stall while they are observed."""
@@ -165,12 +175,18 @@ class GroupReader(GroupLister):
 
     async def _poll(self, groups: Sequence[GroupListing], store: GroupStore) -> None:
         """Read the groups from their coordinators and the offset ranges from the leaders, and store both."""
-        await asyncio.gather(
+        by_coordinator = await asyncio.gather(
             *(
-                self._try_request(JobKind.GROUPS, broker, self._read_coordinator(broker, coordinated, store))
+                self._try_request(JobKind.GROUPS, broker, self._read_coordinator(broker, coordinated))
                 for broker, coordinated in _group_by_coordinator(groups).items()
             )
         )
+        reports = {name: report for found in by_coordinator for name, report in (found or {}).items()}
+        if self._load_topics is not None:
+            self._snapshot = await self._load_topics(_consumed_topics(reports.values()))
+        for name in reports.keys() & {group.name for group in groups if group.type is GroupType.STREAMS}:
+            reports[name] = without_nonexistent_partitions(reports[name], self._snapshot.topics)
+        await store.write(store.groups_in_steps(reports, time.time(), shows=False))
         names = [group.name for group in groups]
         keys = await store.write(store.keys_in_steps(names))
         leaders = await group_by_leader_async(self._snapshot.topics, keys)
@@ -191,12 +207,11 @@ class GroupReader(GroupLister):
             self._clear_fault(JobKind.ENDS, leader)
         return merge_ranges((found, moved))
 
-    async def _read_coordinator(self, broker: int, groups: Sequence[GroupListing], store: GroupStore) -> None:
-        """Read the members and offsets of one coordinator's groups into the store."""
-        reports = await self._client.on_broker(
-            ApiKey.DESCRIBE_GROUPS, broker, lambda link: read_groups(link, groups, self._snapshot.topics)
+    async def _read_coordinator(self, broker: int, groups: Sequence[GroupListing]) -> dict[str, GroupReport]:
+        """Read the members and offsets of one coordinator's groups."""
+        return await self._client.on_broker(
+            ApiKey.DESCRIBE_GROUPS, broker, lambda link: read_groups(link, groups)
         )
-        await store.write(store.groups_in_steps(reports, time.time()))
 
     async def _read_first_unread(self, store: GroupStore) -> None:
         """Fetch and store the first unread records of the groups with the most lag."""
@@ -219,6 +234,16 @@ class GroupReader(GroupLister):
                 for leader, parts in leaders.items()
             )
         )
+
+
+def _consumed_topics(reports: Iterable[GroupReport]) -> set[str]:
+    """Return the topics on which the groups have committed offsets or assignments."""
+    topics: set[str] = set()
+    for report in reports:
+        topics.update(topic for topic, _ in report.offsets or ())
+        for member in report.seen.members if report.seen else ():
+            topics.update(member.assigned or ())
+    return topics
 
 
 def _has_unconfirmed_loss(detail: GroupDetail | None) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -10,6 +11,7 @@ from typing import Final, TypeVar
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.concurrency import gather_all, gather_pair
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListing, GroupType, Member
@@ -77,11 +79,11 @@ async def read_groups(
         for batch in batches(names, GROUPS_PER_REQUEST):
             reports |= await _read_batch(link, kind, batch, with_members=with_members)
         if kind is GroupType.STREAMS and topics is not None:
-            reports |= {name: _without_nonexistent_partitions(reports[name], topics) for name in names}
+            reports |= {name: without_nonexistent_partitions(reports[name], topics) for name in names}
     return reports
 
 
-def _without_nonexistent_partitions(report: GroupReport, topics: TopicMap) -> GroupReport:
+def without_nonexistent_partitions(report: GroupReport, topics: TopicMap) -> GroupReport:
     """Remove partitions that do not exist from the members' assignments.
 
     A Kafka Streams subtopology has as many tasks as its largest source topic has partitions, so some tasks read
@@ -113,16 +115,24 @@ async def _read_batch(
     link: Link, kind: GroupType, names: Sequence[str], *, with_members: bool
 ) -> dict[str, GroupReport]:
     """Read the offsets, and optionally the members, of a batch of groups of one type."""
-    described: dict[str, GroupDescription | RequestError | NotSupportedError]
-    try:
-        described = {}
-        for batch in batches(names, _GROUPS_PER_DESCRIBE) if with_members else ():
-            described |= await describe_groups(link, kind, batch)
-    except NotSupportedError as error:
-        described = dict.fromkeys(names, error)
-    offsets = await fetch_group_offsets(link, kind, names)
+    # Members are requested first, so that a group that is seen as empty is seen with its last commit.
+    describing = [
+        asyncio.create_task(_describe_batch(link, kind, batch))
+        for batch in batches(names if with_members else (), _GROUPS_PER_DESCRIBE)
+    ]
+    responses, offsets = await gather_pair(gather_all(describing), fetch_group_offsets(link, kind, names))
+    described = {name: description for response in responses for name, description in response.items()}
     reports = {name: _build_report(described.get(name), offsets.get(name)) for name in names}
     return await _mark_hidden_topics(link, kind, reports)
+
+
+async def _describe_batch(
+    link: Link, kind: GroupType, names: Sequence[str]
+) -> Mapping[str, GroupDescription | AdapterError]:
+    try:
+        return await describe_groups(link, kind, names)
+    except NotSupportedError as error:
+        return dict.fromkeys(names, error)
 
 
 async def _mark_hidden_topics(

@@ -4,20 +4,24 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import field
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.leaders import LeaderMap, leader_text
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
-from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs
+from ktui.adapters.client.requests.topic_partitions import describe_partitions_by_topic
 from ktui.adapters.client.types import OffsetRange, TopicPartition
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NotSupportedError
+from ktui.adapters.common.errors import AdapterError, NotSupportedError, ProtocolError
 from ktui.frozen import frozen
+
+_TOPICS_PER_REQUEST: Final = 100
+"""A topic has about 2 kB of configs."""
 
 
 @frozen
@@ -45,58 +49,84 @@ async def fetch_topic_details(pool: LinkPool, topic: Topic, *, timeout_s: float)
 
     An unresponsive broker affects only its own partitions.
     """
-    client = KafkaClient(pool, timeout_s=timeout_s)
-    (ranges, faults), eligible, configs = await asyncio.gather(
-        _fetch_offsets(client, topic),
-        _fetch_eligible_leaders(client, topic.name),
-        _fetch_configs(client, topic.name),
-    )
-    return TopicDetails(
-        {index: offsets.first for (_, index), offsets in ranges.items()},
-        {index: offsets.end for (_, index), offsets in ranges.items()},
-        None if isinstance(eligible, ReadFailure) else eligible,
-        None if isinstance(configs, ReadFailure) else configs,
-        (*faults, *(result for result in (eligible, configs) if isinstance(result, ReadFailure))),
-    )
+    return (await fetch_details_of_topics(pool, [topic], timeout_s=timeout_s))[0]
 
 
-async def _fetch_offsets(
-    client: KafkaClient, topic: Topic
-) -> tuple[dict[TopicPartition, OffsetRange], list[ReadFailure]]:
-    """Return the offsets of the partitions that have a leader, and one fault for each leader that failed."""
-    leaders = LeaderMap([topic])
-    results = await client.offset_ranges(leaders.online(topic.name), leaders)
-    errors = leaders.first_errors(results).items()
-    faults = [
-        _fault_from_error("offsets", leader_text(topic.name, leader), error) for leader, error in errors
+async def fetch_details_of_topics(
+    pool: LinkPool, topics: Sequence[Topic], *, timeout_s: float
+) -> list[TopicDetails]:
+    """Return what `fetch_topic_details` does for each topic. The topics share their requests."""
+    if not topics:
+        return []
+    client, leaders = KafkaClient(pool, timeout_s=timeout_s), LeaderMap(topics)
+    names = [topic.name for topic in topics]
+    offsets, eligible, configs = await asyncio.gather(
+        client.offset_ranges((key for name in names for key in leaders.online(name)), leaders),
+        _fetch_eligible_leaders(client, names),
+        _fetch_configs(client, names),
+    )
+    by_topic: dict[str, dict[TopicPartition, OffsetRange | AdapterError]] = {name: {} for name in names}
+    for key, result in offsets.items():
+        by_topic[key[0]][key] = result
+    omitted = ProtocolError("DescribeConfigs: the response does not include the topic")
+    return [
+        _build_details(name, leaders, by_topic[name], eligible.get(name), configs.get(name, omitted))
+        for name in names
     ]
-    return known_values(results), faults
+
+
+def _build_details(
+    name: str,
+    leaders: LeaderMap,
+    offsets: Mapping[TopicPartition, OffsetRange | AdapterError],
+    eligible: Mapping[int, tuple[int, ...]] | AdapterError | None,
+    configs: Mapping[str, ConfigValue] | AdapterError,
+) -> TopicDetails:
+    """Combine one topic's results, with a fault for each leader or request that failed."""
+    ranges, errors = known_values(offsets), leaders.first_errors(offsets).items()
+    faults = [_fault_from_error("offsets", leader_text(name, leader), error) for leader, error in errors]
+    for what, result in (("eligible leaders", eligible), ("configuration", configs)):
+        if isinstance(result, AdapterError):
+            faults.append(_fault_from_error(what, name, result))
+    return TopicDetails(
+        {index: found.first for (_, index), found in ranges.items()},
+        {index: found.end for (_, index), found in ranges.items()},
+        None if isinstance(eligible, AdapterError) else eligible,
+        None if isinstance(configs, AdapterError) else tuple(configs[key] for key in sorted(configs)),
+        tuple(faults),
+    )
 
 
 async def _fetch_eligible_leaders(
-    client: KafkaClient, name: str
-) -> Mapping[int, tuple[int, ...]] | ReadFailure | None:
-    """Return a topic's eligible leader replicas by partition, a fault on error, or None if they are unsupported."""
+    client: KafkaClient, names: Sequence[str]
+) -> Mapping[str, Mapping[int, tuple[int, ...]] | AdapterError]:
+    """Return each topic's eligible leader replicas by partition or an error, or nothing if they are unsupported."""
     try:
         response = await client.on_any_broker(
-            ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda link: describe_topic_partitions(link, name)
+            ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda link: describe_partitions_by_topic(link, sorted(names))
         )
     except NotSupportedError:
-        return None
+        return {}
     except AdapterError as error:
-        return _fault_from_error("eligible leaders", name, error)
-    return {row.index: tuple(row.eligible) for row in response.partitions if row.eligible is not None}
+        return dict.fromkeys(names, error)
+    return {
+        name: {row.index: tuple(row.eligible) for row in rows if row.eligible is not None}
+        for name, rows in response.items()
+        if rows
+    }
 
 
-async def _fetch_configs(client: KafkaClient, name: str) -> tuple[ConfigValue, ...] | ReadFailure:
-    """Return all configs of a topic sorted by name, or a fault on error."""
+async def _fetch_configs(
+    client: KafkaClient, names: Sequence[str]
+) -> Mapping[str, Mapping[str, ConfigValue] | AdapterError]:
+    """Return all configs or an error for each topic."""
     try:
-        response = await client.on_any_broker(
-            ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs_all(link, name)
+        return await client.on_any_broker(
+            ApiKey.DESCRIBE_CONFIGS,
+            lambda link: describe_topic_configs(link, names, None, batch=_TOPICS_PER_REQUEST),
         )
     except AdapterError as error:
-        return _fault_from_error("configuration", name, error)
-    return tuple(response[key] for key in sorted(response))
+        return dict.fromkeys(names, error)
 
 
 def _fault_from_error(fault_name: str, location: str, error: AdapterError) -> ReadFailure:

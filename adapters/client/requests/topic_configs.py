@@ -17,9 +17,9 @@ TOPICS_PER_REQUEST: Final = 1000
 
 
 async def describe_topic_configs(
-    link: Link, names: Sequence[str], keys: Sequence[str], *, batch: int = TOPICS_PER_REQUEST
+    link: Link, names: Sequence[str], keys: Sequence[str] | None, *, batch: int = TOPICS_PER_REQUEST
 ) -> dict[str, Mapping[str, ConfigValue] | RequestError]:
-    """Return each topic's effective values for these keys, or its error if it is missing or not authorized."""
+    """Return each topic's effective values for these keys, or for all if None, or else the topic's error."""
     configs: dict[str, Mapping[str, ConfigValue] | RequestError] = {}
     for start in range(0, len(names), batch):
         configs |= await _describe_batch(link, names[start : start + batch], keys)

@@ -18,6 +18,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.groups.model import Committed, GroupType
@@ -58,10 +59,8 @@ async def fetch_offsets(
         topics = [{"name": name, "partition_indexes": list(indexes)} for name, indexes in parts.items()]
     if await supports(link, ApiKey.OFFSET_FETCH, _FIRST_BATCHED):
         return await _send_offset_fetch(link, groups, topics)
-    found: dict[str, CommittedOffsets | RequestError] = {}
-    for group in groups:
-        found |= await _send_offset_fetch(link, [group], topics)
-    return found
+    responses = await gather_all(_send_offset_fetch(link, [group], topics) for group in groups)
+    return {group: offsets for response in responses for group, offsets in response.items()}
 
 
 async def _send_offset_fetch(

@@ -1,13 +1,12 @@
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.client.requests.topic_partitions import ElrPartition, TopicPartitions
+from ktui.adapters.client.requests.topic_partitions import ElrPartition
 from ktui.adapters.cluster.partitions import Partition, build_table
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupportedError
@@ -26,21 +25,22 @@ TOPIC = Topic(
 
 @pytest.fixture
 def cluster(monkeypatch: pytest.MonkeyPatch) -> FakeCluster:
-    async def eligible(link: Any, name: str) -> TopicPartitions:
+    async def eligible(link: Any, names: object) -> object:
         rows = (
             ElrPartition(0, 1, 0, (1, 2), (1, 2), (), ()),
             ElrPartition(3, -1, 0, (1, 2), (), (), (2,), 5),
         )
-        return TopicPartitions("orders", None, False, rows, None)
+        return {"orders": rows}
 
-    async def configs(link: Any, name: str) -> Mapping[str, ConfigValue]:
-        return {
+    async def configs(link: Any, *_: object, batch: int) -> object:
+        values = {
             "b": ConfigValue("b", "2", ConfigSource.DEFAULT, False, False, None, None),
             "a": ConfigValue("a", "1", ConfigSource.TOPIC, False, False, None, None),
         }
+        return {"orders": values}
 
-    monkeypatch.setattr(topic_details, "describe_topic_partitions", eligible)
-    monkeypatch.setattr(topic_details, "describe_topic_configs_all", configs)
+    monkeypatch.setattr(topic_details, "describe_partitions_by_topic", eligible)
+    monkeypatch.setattr(topic_details, "describe_topic_configs", configs)
     return FakeCluster({"orders": list(LEADERS)})
 
 
@@ -84,14 +84,14 @@ async def test_offsets_that_are_denied_are_a_fault(cluster: FakeCluster) -> None
 async def test_what_a_cluster_does_not_know_is_no_fault_and_what_it_denies_is_one(
     cluster: FakeCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def unknown(link: Any, name: str) -> TopicPartitions:
+    async def unknown(link: Any, names: object) -> object:
         raise NotSupportedError("older than 3.8")
 
-    async def denied(link: Any, name: str) -> Mapping[str, ConfigValue]:
+    async def denied(link: Any, *_: object, batch: int) -> object:
         raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")
 
-    monkeypatch.setattr(topic_details, "describe_topic_partitions", unknown)
-    monkeypatch.setattr(topic_details, "describe_topic_configs_all", denied)
+    monkeypatch.setattr(topic_details, "describe_partitions_by_topic", unknown)
+    monkeypatch.setattr(topic_details, "describe_topic_configs", denied)
     told = await details(cluster)
     assert told.eligible_leaders is None
     assert told.configs is None
