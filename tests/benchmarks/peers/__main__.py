@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.sandbox.spec import SandboxMode
-from tests.benchmarks.peers import commands, consoles, exporters, least, many
+from tests.benchmarks.peers import commands, consoles, exporters, least, many, remote
 from tests.benchmarks.peers.curves import CURVES, picture
 from tests.benchmarks.peers.figures import Figures
 from tests.benchmarks.peers.places import PLACES, READY_S, Place
@@ -57,6 +57,9 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, say: Call
     """Everything that this cluster can show."""
     figures.begin(place)
     runs = 5 if place.is_small else 3
+    if place.rtt_s:
+        remote.measure(tools, place, figures, 3)
+        return
     if not place.servers:
         least.of_zookeeper(place, figures, runs)
         return

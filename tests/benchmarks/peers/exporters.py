@@ -38,7 +38,7 @@ Lags = dict[frozenset[str], float]
 
 def measure(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
     """One exporter after the other; each answer must have the true lag of each group in each partition."""
-    truth = _make_groups(place)
+    truth = make_groups(place)
     for tool in (tools[name] for name in ("ktui", "kafka_exporter") if name in tools):
         with _started(tool, place) as (process, port):
             costs = _costs(process, port, truth)
@@ -70,7 +70,7 @@ def lags(page: str) -> Lags:
     return {frozenset(labels.split(",")): float(lag) for labels, lag in _LAG.findall(page)}
 
 
-def _make_groups(place: Place) -> Lags:
+def make_groups(place: Place) -> Lags:
     """Each has an offset in each partition of one topic; returns their lag."""
     assert place.sandbox is not None
     commit(place.sandbox, "group-000", place.first_topic, {0: 0})  # waits for the topic of the offsets

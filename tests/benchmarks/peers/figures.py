@@ -54,6 +54,14 @@ ROWS: Final = {
     "death": Row("time to show a broker failure", "s"),
     "dead_address": Row("cluster status, first bootstrap server down", "s"),
     "controller": Row("correct controller, out of 10 queries", "", is_better_when_higher=True),
+    "remote_status": Row("cluster status", "s"),
+    "remote_topics": Row("list topics", "s"),
+    "remote_topic": Row("describe a topic", "s"),
+    "remote_groups": Row("lag of 200 groups", "s"),
+    "remote_group": Row("describe a group", "s"),
+    "remote_tail": Row("last five records", "s"),
+    "remote_search": Row("key search in a 20 MB partition", "s"),
+    "remote_produce": Row("produce a record", "s"),
 }
 
 

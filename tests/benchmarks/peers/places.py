@@ -5,7 +5,7 @@ from __future__ import annotations
 import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
@@ -39,6 +39,8 @@ class Place:
     """KRaft controllers, or ZooKeeper."""
     sandbox: Sandbox | None = None
     """Of real brokers, which can be killed."""
+    rtt_s: float = 0.0
+    """The round-trip time to simulate."""
 
     @property
     def is_small(self) -> bool:
@@ -102,6 +104,13 @@ def small(mode: SandboxMode) -> Iterator[Place]:
 
 
 @contextmanager
+def remote(rtt_s: float) -> Iterator[Place]:
+    """Start the small KRaft cluster, to be reached through a delaying proxy."""
+    with small(SandboxMode.KRAFT) as place:
+        yield replace(place, name=f"{TOPICS} topics, {1000 * rtt_s:.0f} ms away", rtt_s=rtt_s)
+
+
+@contextmanager
 def big(name: str, topics: int, rows: int) -> Iterator[Place]:
     """A real controller and one real broker; the partitions stand on brokers that are made up."""
     with BigCluster(topics, rows, session_timeout_s=20.0) as cluster:
@@ -140,6 +149,7 @@ _KIND: Final = {SandboxMode.KRAFT: "KRaft", SandboxMode.ZOOKEEPER: "ZooKeeper"}
 PLACES: Final[dict[str, Callable[[], AbstractContextManager[Place]]]] = {
     "kraft": lambda: small(SandboxMode.KRAFT),
     "zookeeper": lambda: small(SandboxMode.ZOOKEEPER),
+    "remote": lambda: remote(0.3),
     "topics": lambda: big("10,000 topics", 10_000, 1),
     "200k": lambda: big("200,000 partitions", 10_000, 20),
     "zookeeper-200k": lambda: only_zookeeper(10_000, 20),

@@ -1,0 +1,149 @@
+"""The requests of the main commands, counted by a proxy. They must not grow per topic or per group."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+from uuid import uuid4
+
+import pytest
+from confluent_kafka import ConsumerGroupTopicPartitions, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from tests.integration.test_watch_metrics import commit
+from tests.support.clients.independent import Librdkafka
+from tests.support.network.slow_link import SlowLink
+from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.programs.terminal import ktui
+
+pytestmark = pytest.mark.integration
+
+COUNT: Final = 30
+"""The number of topics and of groups. It is above every limit, so a request for each of them fails the test."""
+BROKERS: Final = 3
+RECORDS: Final = 4
+CONNECTING: Final = frozenset({"TCP", "ApiVersions", "DescribeCluster"})
+HEALTH: Final = frozenset({"DescribeQuorum", "ListPartitionReassignments", "FetchSnapshot"})
+"""Requests that are repeated by the clock, so that their number depends on the machine's speed."""
+
+
+@dataclass
+class Counted:
+    """A cluster behind the proxy. Each of `names` is a topic with one replica, and a group that lags on it."""
+
+    link: SlowLink
+    server: str
+    names: list[str]
+
+    def run(self, *arguments: str, limits: Mapping[str, int], uncounted: frozenset[str] = frozenset()) -> str:
+        """Run a command, check that it sends no more than `limits` allows, and return its output."""
+        self.link.exchanges.clear()
+        command = ktui(*arguments, "-b", self.server, "--timeout", "60")
+        done = subprocess.run(
+            command, input="record\n", capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
+        )
+        assert done.returncode == 0, done.stdout + done.stderr
+        counts = self.link.counts()
+        counts["Metadata"] -= counts["TCP"]  # Each connection verifies the cluster ID.
+        excess = {
+            api: counts[api]
+            for api in counts.keys() - CONNECTING - uncounted
+            if counts[api] > limits.get(api, 0)
+        }
+        assert not excess, arguments[:3]
+        return done.stdout
+
+    def largest(self, api: str) -> int:
+        """Return the size of the largest response to this request in the last command."""
+        return max(exchange.received for exchange in self.link.exchanges if exchange.api == api)
+
+
+@pytest.fixture
+def counted(healed: Sandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Counted]:
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    names = [f"counted-{uuid4().hex[:8]}" for _ in range(COUNT)]
+    config = {"bootstrap.servers": healed.bootstrap_servers, "log_level": 0}
+    admin, producer = AdminClient(config), Producer({**config, "enable.idempotence": True})
+    topics = [NewTopic(name, 1, 1, config={"min.insync.replicas": "1"}) for name in names]
+    try:
+        for created in admin.create_topics(topics).values():
+            created.result(PROCESS_PATIENCE_S)
+        Librdkafka(healed.bootstrap_servers).wait_for_leaders(names[-1], 1)
+        for name in names * RECORDS:
+            producer.produce(name, b"value", b"key", partition=0)
+        assert not producer.flush(PROCESS_PATIENCE_S)
+        commit(healed, names[0], names[0], {0: 1})  # waits for the offsets topic
+        for name in names:
+            offsets = [ConsumerGroupTopicPartitions(name, [TopicPartition(name, 0, 1)])]
+            admin.alter_consumer_group_offsets(offsets)[name].result(PROCESS_PATIENCE_S)
+        with SlowLink() as link:
+            yield Counted(link, link.route(healed.bootstrap_servers).split(",")[0], names)
+    finally:
+        for deleting in (admin.delete_consumer_groups(names), admin.delete_topics(names)):
+            for deleted in deleting.values():
+                deleted.exception(PROCESS_PATIENCE_S)
+
+
+def test_topic_commands(counted: Counted) -> None:
+    limits = {"Metadata": 3, "DescribeConfigs": BROKERS + 4, "DescribeLogDirs": BROKERS}
+    counted.run("status", limits={**limits, "DescribeLogDirs": 2 * BROKERS}, uncounted=HEALTH)
+    listed = json.loads(counted.run("topic", "list", "--json", limits=limits, uncounted=HEALTH))["topics"]
+    all_topics_bytes = counted.largest("Metadata")
+
+    limits |= {"ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 1}
+    output = counted.run("topic", "describe", *counted.names, "--json", limits=limits, uncounted=HEALTH)
+    described = json.loads(output)["topics"]
+    assert [topic["partitions"][0]["latest"] for topic in described] == [RECORDS] * COUNT
+    for topic in described:
+        assert topic.pop("configs")
+        assert {**topic, "partitions": 1} in listed
+
+    limits |= {"ListOffsets": 2, "DescribeLogDirs": 1}
+    counted.run("topic", "describe", counted.names[0], limits=limits, uncounted=HEALTH)
+    assert counted.largest("Metadata") < all_topics_bytes / 10
+    assert counted.largest("DescribeLogDirs") < 500
+
+
+def test_group_commands(counted: Counted) -> None:
+    limits = {"Metadata": 1, "ListGroups": BROKERS}
+    counted.run("group", "list", limits=limits)
+
+    limits |= dict.fromkeys(("DescribeGroups", "OffsetFetch", "Fetch"), BROKERS)
+    limits |= {"Metadata": 2, "ListOffsets": 2 * BROKERS}
+    counted.run("group", "describe", *counted.names, "--json", limits=limits)
+
+    # Other tests may have left groups of any type.
+    other_types = (
+        "ConsumerGroupDescribe",
+        "ShareGroupDescribe",
+        "StreamsGroupDescribe",
+        "DescribeShareGroupOffsets",
+    )
+    limits = dict.fromkeys((*limits, *other_types), 6 * BROKERS)
+    groups = json.loads(counted.run("group", "list", "--lag", "--json", limits=limits))["groups"]
+    lags = [(group["lag"], group["behind_s"] > 0) for group in groups if group["name"] in counted.names]
+    assert lags == [(RECORDS - 1, True)] * COUNT
+
+
+def test_record_commands_and_topic_create(counted: Counted) -> None:
+    topic, new_topic = counted.names[0], f"{counted.names[0]}-new"
+    limits = {"Metadata": 2, "ListOffsets": 3, "Fetch": 2}
+    assert counted.run("tail", topic, "--from", "-2", limits=limits).count("value") == 2
+    assert counted.run("tail", topic, "--key", "key", limits=limits).count("value") == RECORDS
+    counted.run(
+        "produce", topic, limits={"Metadata": 6, "DescribeConfigs": 2, "InitProducerId": 1, "Produce": 1}
+    )
+    assert counted.largest("Metadata") < 500
+
+    counted.names.append(new_topic)
+    limits = {"DescribeConfigs": 1, "CreateTopics": 1}
+    polled_until_created = frozenset({"Metadata"})
+    counted.run(
+        "topic", "create", new_topic, "--partitions", "1", limits=limits, uncounted=polled_until_created
+    )
+    assert counted.largest("Metadata") < 500
