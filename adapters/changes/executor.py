@@ -39,6 +39,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -162,9 +163,9 @@ class ChangeExecutor:
     async def _verified_identity(self, change: Change) -> ClusterInfo:
         """Read the cluster's identity. Raises `GuardError` if one of its addresses leads to another cluster."""
         try:
-            if self._verify_cluster is not None:
-                await self._verify_cluster()
-            return await self.admin.identity()
+            if self._verify_cluster is None:
+                return await self.admin.identity()
+            return (await gather_pair(self._verify_cluster(), self.admin.identity()))[1]
         except WrongClusterError as error:
             raise wrong_cluster_refusal(error, operation_for(change).not_done_text(change)) from error
 

@@ -38,6 +38,7 @@ from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import topic_name_error
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -93,8 +94,9 @@ class BrokerAdmin:
 
     async def identity(self) -> ClusterInfo:
         """Fetch the cluster's current ID, mode and active brokers with Metadata and ApiVersions."""
-        header = await self.client.metadata()
-        versions = await self.client.on_any_broker(ApiKey.API_VERSIONS, api_versions)
+        header, versions = await gather_pair(
+            self.client.metadata(), self.client.on_any_broker(ApiKey.API_VERSIONS, api_versions)
+        )
         mode = detect_mode(versions)
         addresses = {broker.id: str(Address(broker.host, broker.port)) for broker in header.brokers}
         return ClusterInfo(

@@ -35,6 +35,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
 )
 from ktui.adapters.parsing.fields import AnyField, Values
+from ktui.adapters.polling.scope import CHANGE, LIVE, Scope
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -196,6 +197,10 @@ class Operation(ABC, Generic[C]):
     def build_change(self, values: Values) -> C:
         """Build the change from the values of its fields. Raises ConfigError if they are invalid."""
         return cast("C", self.change(**values))
+
+    def read_scope(self, change: C) -> Scope:
+        """Return the part of the cluster that a command must read before it plans the change."""
+        return LIVE if self.reads_snapshot else CHANGE
 
     def check(self, change: C) -> None:
         """Validate the change without contacting the cluster. Raises ConfigError for an invalid value."""

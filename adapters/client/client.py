@@ -15,7 +15,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.client.leaders import LeaderMap, LeaderRequest, unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
-from ktui.adapters.client.requests.api_versions import api_versions, detect_mode
+from ktui.adapters.client.requests.api_versions import read_mode
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
 from ktui.adapters.client.requests.last_write import max_timestamps
 from ktui.adapters.client.requests.list_offsets import list_offsets, replica_end_offsets
@@ -346,8 +346,7 @@ class KafkaClient:
         does not forward responds with NOT_CONTROLLER. The controller that Metadata names is then used, as it always
         is in ZooKeeper mode. A server of neither mode may have no controller at all, and then any broker will do.
         """
-        versions = await before_change(api_versions(self._any_link(Lane.READ)))
-        mode = detect_mode(versions)
+        mode = await before_change(read_mode(self._any_link(Lane.READ)))
 
         async def attempt(number: int) -> T:
             """Send the request once: through any broker on the first KRaft attempt, and otherwise to the controller."""

@@ -24,6 +24,7 @@ from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
 from ktui.adapters.live.supervision import supervise, supervise_watch
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
+from ktui.adapters.polling.scope import LIVE, Scope
 from ktui.adapters.tunnels import login_gate
 from ktui.aliases import method_aliases
 
@@ -315,6 +316,7 @@ def make_cluster(
     counts_hidden: bool = False,
     ahead: HeadStart | None = None,
     follows_replacement: bool = False,
+    scope: Scope = LIVE,
 ) -> LiveCluster[Maker]:
     """Create a cluster's connection pools and metadata sources, without connecting.
 
@@ -348,6 +350,7 @@ def make_cluster(
         with_settings=with_settings,
         counts_hidden=counts_hidden,
         ahead=ahead,
+        scope=scope,
     )
     poll.state.follows_replacement = follows_replacement
     zookeeper = (

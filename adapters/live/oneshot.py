@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
@@ -27,6 +27,8 @@ from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseEr
 from ktui.adapters.live.connect import LiveCluster, make_cluster, require_one_cluster
 from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
 from ktui.adapters.polling.head_start import HeadStart
+from ktui.adapters.polling.named_topics import NamedTopicsPoller
+from ktui.adapters.polling.scope import LIVE, Scope
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
@@ -144,6 +146,18 @@ class OpenCluster:
             replace(snapshot, brokers=tuple(brokers), topics=topics, reported_topics=reported)
         )
 
+    async def load_topics(self, names: Iterable[str]) -> ClusterSnapshot:
+        """Read those of the topics that the scope left out, and return the snapshot. Raises AdapterError."""
+        if isinstance(poller := self._cluster.poll.topics, NamedTopicsPoller):
+            await poller.load(set(names).difference(poller.names))
+        return self.newest()
+
+    async def topic_names(self) -> list[str]:
+        """Return the names of all topics, even those outside the scope. Raises AdapterError."""
+        if isinstance(poller := self._cluster.poll.topics, NamedTopicsPoller):
+            return await poller.fetch_all_names()
+        return [topic.name for topic in self.newest().topics]
+
     async def with_internal_topics(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add a fault for each internal topic that is missing and cannot be created."""
         await self._cluster.poll.internal_topics.check()
@@ -213,7 +227,7 @@ class OpenCluster:
             async with network_timeout(self.target.timeout_s + GRACE_S, self.pool.network):
                 while not self._has_basic_metadata(with_names=with_names):
                     self._raise_if_failed()
-                    await asyncio.sleep(CHECK_INTERVAL_S)
+                    await self._wait_for_change()
         except TimeoutError:
             self._raise_if_failed()
             if not self._publisher.snapshot().brokers_loaded:
@@ -275,13 +289,13 @@ class OpenCluster:
         if (error := self.connection_error) is not None and not self._publisher.snapshot().brokers_loaded:
             raise error
 
-    async def _wait_for_change(self, first_round: asyncio.Task[None]) -> None:
+    async def _wait_for_change(self, first_round: asyncio.Task[None] | None = None) -> None:
         """Wait up to 50 ms for a new snapshot or for the first poll cycle to finish."""
         self._changed.clear()
         pending: list[asyncio.Task[Any]] = [asyncio.create_task(self._changed.wait())]
-        if not first_round.done():
+        if first_round is not None and not first_round.done():
             pending.append(first_round)
-        await asyncio.wait(pending, timeout=0.05, return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait(pending, timeout=CHECK_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED)
         pending[0].cancel()
 
 
@@ -316,22 +330,23 @@ async def open_cluster(
     for_change: bool = False,
     follows_replacement: bool = False,
     with_timeline: bool = True,
+    scope: Scope = LIVE,
 ) -> AsyncIterator[OpenCluster]:
     """Open a cluster for a command, and always close it on exit.
 
-    Without `with_settings`, configs are read only for topics with problems.
+    `scope` limits what is polled, except with the metadata log, which can only be read whole. Without
+    `with_settings`, configs are read only for topics with problems.
 
     `counts_hidden` also counts the topics that the principal may not describe, where possible. In a large
     cluster this needs `at_any_size`, because every broker must list all its replicas.
 
-    `for_change` leaves an address that leads to another cluster to the change executor, which audits its
-    refusal.
+    `for_change` leaves an address that leads to another cluster to the change executor, which audits its refusal.
 
-    `with_timeline` tracks changes while the cluster is open, including unclean leader elections. A command that
-    reads a single snapshot starts faster without it.
+    `with_timeline` tracks changes, including unclean leader elections, if the scope follows them.
     """
     changed = asyncio.Event()
-    publisher = _create_state_publisher(changed) if with_timeline else SnapshotPublisher(changed.set)
+    has_timeline = with_timeline and scope.follows_changes
+    publisher = _create_state_publisher(changed) if has_timeline else SnapshotPublisher(changed.set)
     live_cluster = make_cluster(
         target,
         publisher,
@@ -341,7 +356,9 @@ async def open_cluster(
         counts_hidden=counts_hidden,
         ahead=ahead,
         follows_replacement=follows_replacement,
+        scope=LIVE if target.live_log else scope,
     )
+    live_cluster.pool.shares_connections = not scope.follows_changes
     live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
     live_cluster.poll.internal_topics.is_on_demand = True
     # Send the next request first, so that the broker works on it while earlier responses are reduced.

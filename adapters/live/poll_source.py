@@ -28,7 +28,9 @@ from ktui.adapters.polling.liveness import LivenessPoller
 from ktui.adapters.polling.log_coverage import LogCoverage
 from ktui.adapters.polling.mismatches import MismatchPoller
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, ReassignmentsPoller
+from ktui.adapters.polling.named_topics import NamedTopicsPoller
 from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.polling.scope import LIVE, Scope
 from ktui.adapters.polling.settings import SettingsPoller
 from ktui.adapters.polling.throttles import ThrottlesPoller
 from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
@@ -42,6 +44,8 @@ FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
 """A function that finds bootstrap addresses when none were given."""
 BROKER_STARTUP_GRACE_S: Final = 3.0
 """The delay before a new broker is polled again, because it is reported as up just before it accepts connections."""
+_STALL_FRACTION: Final = 0.25
+"""The part of the timeout after which a change may be waiting for a controller."""
 MIN_PACE: Final = 0.25
 MAX_PACE: Final = 60.0
 
@@ -69,20 +73,17 @@ class PollSource:
         with_settings: bool = True,
         counts_hidden: bool = False,
         ahead: HeadStart | None = None,
+        scope: Scope = LIVE,
     ) -> None:
         """Without `with_settings`, read only the configs needed for severity. `TopicsPoller` takes `counts_hidden`."""
         self._find_brokers = find_brokers
         self._find_error: AdapterError | None = None
         log = LogCoverage(is_wanted=target.live_log, on_change=self._on_log_change)
-        self.state = PollState(target, pool, controllers, sink=lambda events: None, log=log)
+        self.state = PollState(target, pool, controllers, sink=lambda events: None, log=log, scope=scope)
         self.settings = SettingsPoller(self.state, is_thorough=with_settings)
         self._under_replicated: frozenset[str] = frozenset()
-        self.topics = TopicsPoller(
-            self.state,
-            self.on_names,
-            ahead.topics if ahead else None,
-            names_come_first=not with_settings,
-            counts_hidden=counts_hidden,
+        self.topics = self._create_topics_poller(
+            ahead, with_settings=with_settings, counts_hidden=counts_hidden
         )
         self.each_controller = EachControllerPoller(self.state)
         self.controller = ControllerPoller(self.state, self.each_controller.learn)
@@ -104,6 +105,32 @@ class PollSource:
         self._add_slow_pollers(with_log_dirs=with_log_dirs, counts_hidden=counts_hidden)
         if with_rates:
             self._add_rate_pollers()
+        if not scope.has_health:
+            self._drop_health_pollers()
+
+    def _create_topics_poller(
+        self, ahead: HeadStart | None, *, with_settings: bool, counts_hidden: bool
+    ) -> TopicsPoller:
+        if self.state.scope.topics is None:
+            first = ahead.topics if ahead else None
+            poller = TopicsPoller(
+                self.state,
+                self.on_names,
+                first,
+                names_come_first=not with_settings,
+                counts_hidden=counts_hidden,
+            )
+        else:
+            poller = NamedTopicsPoller(self.state, self.on_names)
+        poller.repeats = self.state.scope.follows_changes
+        return poller
+
+    def _drop_health_pollers(self) -> None:
+        """Keep only the pollers that find the brokers and topics, and verify that they belong to one cluster."""
+        self._pollers = [self.brokers, self.kind, self.topics, self.mismatches]
+        self.brokers.repeats = self.kind.repeats = False
+        if self.state.target.bootstrap_controllers:
+            self._pollers.append(self.controller)
 
     def _add_slow_pollers(self, *, with_log_dirs: bool, counts_hidden: bool) -> None:
         """Create the pollers for slowly changing data, such as certificates and disks, and enable those that
@@ -119,6 +146,8 @@ class PollSource:
         self._pollers.append(self.internal_topics)
         if with_log_dirs or counts_hidden:
             self._pollers += [self.throttles, self.log_dirs if with_log_dirs else self.disks]
+        if with_log_dirs and counts_hidden:
+            self.topics.hidden.listings_read = self.log_dirs.first_round
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
@@ -127,6 +156,8 @@ class PollSource:
 
         Newly under-replicated topics usually mean that a broker is down.
         """
+        if not self.state.scope.has_health:
+            return
         before, self._under_replicated = self._under_replicated, frozenset(short)
         if self._under_replicated - before:
             self.brokers.hurry()
@@ -169,11 +200,20 @@ class PollSource:
         async with asyncio.TaskGroup() as group:
             for poller in self._pollers:
                 group.create_task(poller.run(), name=f"ask for {poller.what}")
+            if self.state.scope.explains_stalls and self.controller not in self._pollers:
+                await self.kind.first_round.wait()
+                await asyncio.sleep(self.state.target.timeout_s * _STALL_FRACTION)
+                group.create_task(self.controller.run(), name=f"ask for {self.controller.what}")
 
     async def first_round(self) -> None:
         """Wait until every poller has succeeded or failed once, and every topic's settings have been requested."""
         first = [self.brokers, self.kind, self.topics, self.controller, self.mismatches]
-        await asyncio.gather(*(poller.first_round.wait() for poller in first))
+        await asyncio.gather(*(poller.first_round.wait() for poller in first if poller in self._pollers))
+        if self.state.scope.has_health:
+            await self._first_health_round()
+        self.mismatches.report()
+
+    async def _first_health_round(self) -> None:
         await asyncio.gather(
             self.settings.all_asked.wait(), self.moving.first_round.wait(), self.controller.is_decided.wait()
         )
@@ -188,7 +228,6 @@ class PollSource:
                 await poller.first_round.wait()
         if self.log_dirs in self._pollers and not self.topics.is_covered:
             await self.topics.hidden.recheck(self.topics.names, self.topics.bytes)
-        self.mismatches.report()
 
     def pending_reads(self) -> Mapping[tuple[str, str], str]:
         """Return the reads that the first poll cycle has not finished.
@@ -199,6 +238,8 @@ class PollSource:
         for poller in (self.brokers, self.kind, self.topics, self.moving, self.log_dirs):
             if poller in self._pollers and not poller.first_round.is_set():
                 pending[poller.what, poller.where] = ""
+        if not self.state.scope.has_health:
+            return pending
         if not self.controller.is_decided.is_set():
             pending[self.controller.what, self.controller.where] = ""
         if self.topics.first_round.is_set() and not self.settings.all_asked.is_set():
@@ -260,10 +301,11 @@ class PollSource:
     def _on_brokers(self, were_known: bool) -> None:
         """Poll everything that may have changed along with the set of brokers.
 
-        Topics are not polled again for the first list of brokers, because they are requested from the start.
+        The first list of brokers repeats neither the topics nor a first poll that is still running.
         """
         for poller in (self.controller, self.kind, self.log_dirs):
-            poller.hurry()
+            if were_known or poller.first_round.is_set():
+                poller.hurry()
         if were_known:
             self.topics.hurry()
         asyncio.get_running_loop().call_later(BROKER_STARTUP_GRACE_S, self._retry_failed_pollers)

@@ -75,6 +75,8 @@ class HiddenTopics:
         self.counts_at_any_size = False
         """Whether to describe the log directories once even on a large cluster, for commands that must miss no topic.
         """
+        self.listings_read: asyncio.Event | None = None
+        """An event that is set when another poller has described the log directories, which saves doing it twice."""
         self._state = state
         self._describes_log_dirs = asks_disks
         self._checked_at = -inf
@@ -97,7 +99,7 @@ class HiddenTopics:
         self._had_visible, self._checked_at = has_visible, now
         with suppress(TimeoutError):  # Topics may arrive before the brokers are known.
             async with network_timeout(QUICK_TIMEOUT_S, self._state.pool.network):
-                await self._state.is_oriented.wait()
+                await (self.listings_read or self._state.is_oriented).wait()
         is_large = answer_bytes >= LARGE_METADATA_BYTES
         may_query = not has_visible or (self._describes_log_dirs and not is_large)
         self._failures = {}

@@ -6,6 +6,7 @@ import asyncio
 from abc import abstractmethod
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from math import inf
 from time import monotonic
 from typing import Final
@@ -37,6 +38,9 @@ LATE_S: Final = 0.5
 """The time after which a broker that has never responded is reported, instead of being assumed healthy."""
 MAX_CONCURRENT_BROKERS: Final = 8
 """The number of brokers that are queried at the same time."""
+_MAX_CONCURRENT_CONNECTS: Final = 64
+"""The number of brokers that a command connects to at the same time. Each further wave would cost a whole login."""
+_MAX_VERIFIED_BROKERS: Final = 12
 
 OnSizes = Callable[[int, Mapping[str, Mapping[int, int]], float], Awaitable[None]]
 """A callback that takes a broker ID, its replica sizes by topic and partition, and their `time.monotonic()`."""
@@ -97,6 +101,7 @@ class EachBrokerPoller(Poller):
 
     def __init__(self, state: PollState) -> None:
         super().__init__(state)
+        self._concurrency = MAX_CONCURRENT_BROKERS
         self._silent: set[int] = set()
         self._retry_interval_s = RETRY_INTERVAL_S
         self._all_polled_at = -inf
@@ -119,9 +124,12 @@ class EachBrokerPoller(Poller):
         self._is_hurried = True
         super().hurry()
 
+    def _polled_brokers(self) -> list[int]:
+        return self.state.up_in_scope
+
     async def poll_due_brokers(self) -> None:
         """Poll all brokers that are up, or only the unresponsive ones if a full poll is not due yet."""
-        up, now = self.state.up, monotonic()
+        up, now = self._polled_brokers(), monotonic()
         is_full_poll = now - self._all_polled_at >= self.full_period_s() * self.state.pace
         due = (
             up
@@ -130,7 +138,7 @@ class EachBrokerPoller(Poller):
         )
         if due is up:
             self._all_polled_at, self._is_hurried = now, False
-        semaphore, before = asyncio.Semaphore(MAX_CONCURRENT_BROKERS), set(self._silent)
+        semaphore, before = asyncio.Semaphore(self._concurrency), set(self._silent)
         await asyncio.gather(*(self._poll_and_record(broker, semaphore) for broker in due))
         self._silent.intersection_update(up)
         self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else RETRY_INTERVAL_S
@@ -165,10 +173,13 @@ class ModePoller(EachBrokerPoller):
         self, state: PollState, on_releases: Callable[[Collection[str]], None] = lambda releases: None
     ) -> None:
         super().__init__(state)
+        if not state.scope.follows_changes:
+            self._concurrency = _MAX_CONCURRENT_CONNECTS
         self._on_releases = on_releases
         self._releases: dict[int, str] = {}
         self._modes: dict[int, Mode] = {}
         self._refusing: set[int] = set()
+        self._first_versions: ApiVersions | None = None
 
     def full_period_s(self) -> float:
         """Return the interval between polls of all brokers, which is short while the mode is still being detected."""
@@ -177,8 +188,9 @@ class ModePoller(EachBrokerPoller):
 
     async def poll(self) -> None:
         """Fetch the API versions of the brokers that are due, and report the cluster's mode and their releases."""
-        if self.state.mode is Mode.UNKNOWN:
-            self._report_mode(await api_versions(self.state.any_broker()), None)
+        if self.state.mode is Mode.UNKNOWN or not self.state.is_kind_told:
+            self._first_versions = await api_versions(self.state.any_broker())
+            self._report_mode(self._first_versions, None)
             await self.state.is_oriented.wait()
         brokers = self.state.up
         self._modes = {broker: mode for broker, mode in self._modes.items() if broker in brokers}
@@ -187,6 +199,11 @@ class ModePoller(EachBrokerPoller):
         # This includes brokers that did not respond, so it does not count as hearing from the cluster.
         if self._releases:
             self.state.sink([VersionsInferred(self.state.stamp(), dict(self._releases))])
+
+    def _polled_brokers(self) -> list[int]:
+        """Include the brokers outside the scope where that is cheap: their addresses may lead to another cluster."""
+        up = self.state.up
+        return up if len(up) <= _MAX_VERIFIED_BROKERS else self.state.up_in_scope or up
 
     @property
     def reaches_any(self) -> bool:
@@ -214,8 +231,12 @@ class ModePoller(EachBrokerPoller):
 
     async def _fetch_versions(self, broker: int) -> ApiVersions:
         """Return a broker's API versions, and record whether it refused the connection."""
+        link = self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S)
         try:
-            versions = await api_versions(self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S))
+            if self.state.scope.follows_changes or self._first_versions is None:
+                versions = await api_versions(link)
+            else:  # The connection is new, and its handshake has the versions. Features are the same on all brokers.
+                versions = replace(self._first_versions, ranges=await link.versions())
         except ConnectError as error:
             update = self._refusing.add if error.is_refused else self._refusing.discard
             update(broker)
@@ -284,10 +305,11 @@ class LogDirsPoller(EachBrokerPoller):
 
     async def poll_broker(self, broker: int) -> None:
         """Describe one broker's log directories, and report them with the replica sizes."""
+        replicas = None if self.state.replicas is None else self.state.replicas.get(broker, {})
         try:
             with timed() as timing:
                 response = await describe_log_dirs(
-                    self.state.pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_TIMEOUT_S)
+                    self.state.pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_TIMEOUT_S), replicas
                 )
         except AuthorizationError:
             self.state.may_see_disks = False

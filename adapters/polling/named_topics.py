@@ -56,6 +56,11 @@ class NamedTopicsPoller(TopicsPoller):
         self.state.sink([TopicsReplaced(self.state.stamp(), topics, [], is_complete=True)])
         return topics
 
+    async def fetch_all_names(self) -> list[str]:
+        """Download the metadata of all topics, and return their names. Raises AdapterError."""
+        metadata = await run_steps(MetadataDecoder().decode_named(await self._fetch_all()))
+        return sorted(topic.name for topic in metadata.topics)
+
     async def _fetch(self, names: Collection[str]) -> RawMetadata:
         """Request the topics by name, or all topics from a broker that might create one that is named."""
         link = self.state.any_broker(Lane.READ, timeout_s=self.state.target.timeout_s)

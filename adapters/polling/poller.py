@@ -22,6 +22,7 @@ from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
 from ktui.adapters.polling.log_coverage import LogCoverage
+from ktui.adapters.polling.scope import LIVE, Scope
 from ktui.aliases import method_aliases
 
 log = logging.getLogger(__name__)
@@ -90,6 +91,11 @@ class PollState:
     allowance: TrafficLimiter | None = None
     """The traffic limiter, or None if only the polling intervals limit traffic."""
     _open_faults: dict[tuple[str, str], tuple[str, bool]] = field(default_factory=dict)
+    scope: Scope = LIVE
+    replicas: Mapping[int, Mapping[str, Sequence[int]]] | None = None
+    """The partitions of the scope's topics by broker and topic, or None if all brokers and replicas matter."""
+    awaits_replicas: bool = False
+    """Whether `is_oriented` must wait until `replicas` is known."""
 
     def __post_init__(self) -> None:
         if self.target.traffic_bytes_per_s is not None:
@@ -125,7 +131,7 @@ class PollState:
 
     def orient(self) -> None:
         """Set `is_oriented` if both the API versions and the broker list are known."""
-        if self.is_kind_told and self.brokers:
+        if self.is_kind_told and self.brokers and not self.awaits_replicas:
             self.is_oriented.set()
 
     def stamp(self) -> Stamp:
@@ -141,6 +147,11 @@ class PollState:
     def up(self) -> list[int]:
         """Return the IDs of the brokers that are up."""
         return [broker.id for broker in self.brokers.values() if broker.state is BrokerState.UP]
+
+    @property
+    def up_in_scope(self) -> list[int]:
+        """Return the IDs of the brokers that are up, without those that hold none of the scope's topics."""
+        return [broker for broker in self.up if self.replicas is None or broker in self.replicas]
 
     def clear_fault(self, what: str, where: str) -> None:
         """Clear the fault about `what` at the location `where`, if there is one."""
@@ -190,6 +201,8 @@ class Poller(ABC):
     where: str = "cluster"
     is_vital: bool = False
     """Whether the poll ignores the user's traffic limit, because it is small and everything else depends on it."""
+    repeats: bool = True
+    """Whether to poll again after a success without being hurried."""
 
     def __init__(self, state: PollState) -> None:
         self.state = state
@@ -243,6 +256,9 @@ class Poller(ABC):
             else:
                 has_failed = False
                 self.state.clear_fault(self.what, self.where)
+                if not self.repeats:
+                    self.first_round.set()
+                    await self._hurry.wait()
             self.first_round.set()
             if not self.is_vital:
                 await asyncio.sleep(self.state.must_wait_s())

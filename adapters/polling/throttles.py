@@ -61,11 +61,11 @@ class ThrottlesPoller(Poller):
     async def poll(self) -> None:
         """Check every broker for a leftover replication throttle, and update the faults."""
         await self.state.is_oriented.wait()
-        await asyncio.gather(*(poller.first_round.wait() for poller in self._prerequisites))
-        up = self.state.up
+        up = self.state.up_in_scope
         keys_by_broker = dict(
             zip(up, await asyncio.gather(*map(self._fetch_throttled_replica_keys, up)), strict=True)
         )
+        await asyncio.gather(*(poller.first_round.wait() for poller in self._prerequisites))
         before = self._silent
         self._silent = [broker_location(broker) for broker, keys in keys_by_broker.items() if keys is None]
         # Back off, because an unreachable broker may stay unreachable, and each retry queries all brokers.

@@ -79,8 +79,9 @@ def _mentions_name(message: str, name: str) -> bool:
 async def _fetch_existing_names(target: ConnectionConfig, placeholder: str) -> Collection[str]:
     """Fetch the names of all topics or groups that the principal may describe."""
     from ktui.adapters.live.oneshot import open_cluster
+    from ktui.adapters.polling.scope import ALL_TOPICS, BROKERS
 
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, scope=ALL_TOPICS if placeholder == _TOPIC else BROKERS) as cluster:
         snapshot = await cluster.connected(with_names=placeholder == _TOPIC)
         if placeholder == _TOPIC:
             return {topic.name for topic in snapshot.topics}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
@@ -41,9 +42,11 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Values
+from ktui.adapters.polling.scope import CHANGE, Scope
 
 _BEING_DELETED: Final = "is still being deleted"
 
@@ -72,6 +75,10 @@ class CreateTopicOperation(Operation[CreateTopic]):
         """Return the form's error messages by field, using what is already known about the cluster."""
         return {**dict(cluster_field_errors(snapshot, change)), **create_topic_errors(change)}
 
+    def read_scope(self, change: CreateTopic) -> Scope:
+        """Include all topics only if the name can collide with another: Kafka treats `.` and `_` alike."""
+        return replace(CHANGE, topics=None) if "." in change.name or "_" in change.name else CHANGE
+
     def check(self, change: CreateTopic) -> None:
         """Raise ConfigError if the requested name or settings are invalid."""
         validate_create_topic(change)
@@ -86,12 +93,14 @@ class CreateTopicOperation(Operation[CreateTopic]):
         return ("kafka-topics.sh", "--create", "--topic", change.name, *topic_spec_args(change))
 
     async def plan(self, context: PlanContext, change: CreateTopic) -> PlanDraft:
-        await self.recheck(context.admin, change)
+        _, read_defaults = await gather_pair(
+            self.recheck(context.admin, change), best_effort(context.admin.defaults())
+        )
         collision = find_name_collision(context.snapshot, change.name)
         if collision is not None:
             raise RequestError(ErrorCode.INVALID_TOPIC_EXCEPTION, "INVALID_TOPIC_EXCEPTION", collision)
         _check_assigned_brokers_are_up(change, context.identity)
-        defaults = unknown_to_none(await best_effort(context.admin.defaults())) or TopicDefaults()
+        defaults = unknown_to_none(read_defaults) or TopicDefaults()
         is_strict = min_isr_strictness([context.identity.release])
         warnings = create_warnings(change, defaults, context.identity.brokers, is_strict=is_strict)
         if defaults == TopicDefaults() and effective_new_min_isr(change, defaults) is None:

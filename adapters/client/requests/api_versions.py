@@ -57,10 +57,21 @@ async def api_versions(link: Link) -> ApiVersions:
     )
 
 
+async def read_mode(link: Link) -> Mode:
+    """Return a node's mode. This sends no request if the versions from the connection's handshake decide it."""
+    mode = _mode_from_ranges(await link.versions())
+    return detect_mode(await api_versions(link)) if mode is Mode.UNKNOWN else mode
+
+
 def detect_mode(versions: ApiVersions) -> Mode:
     """Return whether a node runs in ZooKeeper or KRaft mode. During a migration, a cluster has brokers of both."""
-    if ApiKey.LEADER_AND_ISR in versions.ranges or ApiKey.UPDATE_METADATA in versions.ranges:
+    mode = _mode_from_ranges(versions.ranges)
+    return Mode.KRAFT if mode is Mode.UNKNOWN and METADATA_VERSION in versions.finalized_features else mode
+
+
+def _mode_from_ranges(ranges: Mapping[int, VersionRange]) -> Mode:
+    if ApiKey.LEADER_AND_ISR in ranges or ApiKey.UPDATE_METADATA in ranges:
         return Mode.ZOOKEEPER
-    if ApiKey.DESCRIBE_QUORUM in versions.ranges or METADATA_VERSION in versions.finalized_features:
+    if ApiKey.DESCRIBE_QUORUM in ranges:
         return Mode.KRAFT
     return Mode.UNKNOWN

@@ -89,6 +89,8 @@ class TopicLookup:
     ) -> dict[int, int | AdapterError]:
         """List offsets on one leader. If the request fails, return its error for every partition."""
         wanted = list(wanted)
+        if lane is Lane.TAIL and self._pool.shares_connections:
+            lane = Lane.READ  # It pipelines the requests, and then hands its connection to the tail.
         link = self._pool.link(leader, lane, timeout_s=self._timeout_s)
         try:
             response = await list_offsets(link, {self._topic: wanted}, at, reads_committed=reads_committed)

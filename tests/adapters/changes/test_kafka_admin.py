@@ -103,13 +103,16 @@ def context(monkeypatch: pytest.MonkeyPatch) -> FakeAnswers:
         marker = ApiKey.DESCRIBE_QUORUM if made.mode is Mode.KRAFT else ApiKey.LEADER_AND_ISR
         return ApiVersions({marker: VersionRange(0, 0)})
 
+    async def mode(link: Any) -> Mode:
+        return made.mode
+
     async def header(self: KafkaClient) -> MetadataHeader:
         return made.header()
 
     monkeypatch.setattr(kafka_admin, "create_topics", create)
     monkeypatch.setattr(kafka_admin, "delete_topics", delete)
     monkeypatch.setattr(kafka_admin, "api_versions", versions)
-    monkeypatch.setattr(client, "api_versions", versions)
+    monkeypatch.setattr(client, "read_mode", mode)
     monkeypatch.setattr(KafkaClient, "metadata", header)
     return made
 

@@ -106,7 +106,7 @@ async def test_describe_exits_2_only_for_a_group_that_may_be_offline(
     async with running(broker):
         pool = pool_of({1: broker.address})
         snapshot = AsyncMock(return_value=with_offsets(snapshot_of({1: broker.address}), -1))
-        cluster = SimpleNamespace(pool=pool, snapshot=snapshot)
+        cluster = SimpleNamespace(pool=pool, snapshot=snapshot, load_topics=snapshot, newest=None)
         monkeypatch.setattr(reading, "open_cluster", lambda target, **_: nullcontext(cluster))
         monkeypatch.setattr(reading, "require_topics", lambda snapshot: snapshot)
         try:

@@ -27,7 +27,7 @@ async def test_a_broker_that_is_up_before_it_takes_connections_is_soon_asked_aga
     ]
     has_told = asyncio.Event()
 
-    async def describe_log_dirs(_: object) -> LogDirs:
+    async def describe_log_dirs(*_: object) -> LogDirs:
         answer = answers.pop(0)
         if isinstance(answer, ConnectError):
             raise answer

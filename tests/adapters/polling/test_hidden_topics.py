@@ -50,7 +50,7 @@ class Brokers:
             return T(name, error=FORBIDDEN)
         return topic(name, 2) if name in self.there else T(name, error=GONE)
 
-    async def log_dirs(self, link: NowhereLink) -> LogDirs:
+    async def log_dirs(self, link: NowhereLink, partitions: None = None) -> LogDirs:
         self.asked_disks.append(link.node)
         if self.disks is not None:
             raise self.disks

@@ -10,6 +10,7 @@ from ktui.adapters.acls.model import AclEntry, ResourceKind
 from ktui.adapters.acls.queries import fetch_acls
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
@@ -32,7 +33,7 @@ async def list_acls(
     """Fetch and print the ACLs that match the principal and resource. A cluster without an authorizer is
     reported instead.
     """
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         entries = await fetch_acls(cluster.pool, timeout_s=target.timeout_s)
     matching = [
@@ -56,7 +57,7 @@ async def check_access(
 ) -> int:
     """Print whether the principal may perform each operation on the resource, and why."""
     kind, name = resource
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, scope=BROKERS) as cluster:
         snapshot = await cluster.snapshot()
         entries = await fetch_acls(cluster.pool, timeout_s=target.timeout_s)
     by_operation = evaluate_all_operations(

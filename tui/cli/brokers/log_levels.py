@@ -13,6 +13,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.changes.change_command import parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change
 from ktui.tui.cli.csv_output import print_csv
@@ -44,7 +45,7 @@ async def list_levels(
     target: ConnectionConfig, broker: int, text: str, *, as_json: bool, as_csv: bool
 ) -> int:
     """Print the levels of the loggers whose name contains `text`, ignoring case."""
-    async with open_cluster(target, with_timeline=False) as cluster:
+    async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.wait_until_reachable()
         levels = await read_loggers(cluster.operator.admin, broker)
     selected = {name: level for name, level in levels.items() if text.lower() in name.lower()}

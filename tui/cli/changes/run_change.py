@@ -37,8 +37,9 @@ async def change_cluster(
 
     With `is_tried`, the cluster only validates the change. `tells` receives the success message.
     """
-    async with open_cluster(target, for_change=True) as cluster:
-        await (cluster.snapshot() if operation_for(change).reads_snapshot else cluster.wait_until_reachable())
+    scope = operation_for(change).read_scope(change)
+    async with open_cluster(target, for_change=True, scope=scope) as cluster:
+        await (cluster.snapshot() if scope.topics is None else cluster.wait_until_reachable())
         if is_tried:
             return await validate_change(cluster.operator, change)
         return await execute_change(cluster.operator, change, confirmed=confirmed, tells=tells)

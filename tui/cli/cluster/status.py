@@ -142,12 +142,13 @@ async def _run_status(
     ahead = await prefetch_metadata(target)
     from ktui.adapters.live.oneshot import open_cluster
     from ktui.adapters.live.problem_detector import ProblemDetector
+    from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
 
     watch = ProblemDetector()
     watch.limits = target.limits
     dated: ConnectorTimesCache = {}
-    is_watching = watch_s is not None
-    async with open_cluster(target, counts_hidden=True, ahead=ahead, with_timeline=is_watching) as cluster:
+    scope = WHOLE_CLUSTER if watch_s is None else LIVE
+    async with open_cluster(target, counts_hidden=True, ahead=ahead, scope=scope) as cluster:
         while True:
             report = await check_status(target, cluster, watch, dated, groups_s)
             code = report.code(is_strict=is_strict)

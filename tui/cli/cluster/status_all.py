@@ -23,6 +23,7 @@ from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FIL
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster
 from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.polling.scope import LIVE, WHOLE_CLUSTER
 from ktui.adapters.problems.model import Problem, Severity
 from ktui.adapters.watching.day import HealthState, read_health_history
 from ktui.aliases import method_aliases
@@ -201,7 +202,9 @@ async def _check_profile(status: ProfileStatus, given: dict[str, Any]) -> None:
         if isinstance(target, Exception):
             raise target
         target, is_watching = replace(target, timeout_s=given["timeout_s"]), given["watch_s"] is not None
-        async with open_cluster(target, counts_hidden=True, with_timeline=is_watching) as cluster:
+        async with open_cluster(
+            target, counts_hidden=True, scope=LIVE if is_watching else WHOLE_CLUSTER
+        ) as cluster:
             await _poll_cluster(status, cluster, given["groups_s"], given["watch_s"])
     except AdapterError as error:
         status.record_result(None, _failure_reason(error))

@@ -18,6 +18,7 @@ from ktui.adapters.connectors.status_log import load_state_times
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.polling.scope import ALL_TOPICS
 from ktui.tui.cells.lag_cells import NONE, lag_cell, time_lag_cell
 from ktui.tui.cli.cluster.status_json import fault_documents, iso_timestamp
 from ktui.tui.cli.colour import supports_colour
@@ -94,7 +95,7 @@ async def _add_cluster_details(
         return {}, connectors
     group_names = {connector.group for connector in connectors}
     try:
-        async with open_cluster(target) as cluster:
+        async with open_cluster(target, scope=ALL_TOPICS) as cluster:
             snapshot = require_topics(await cluster.snapshot())
             reader = GroupReader(cluster.pool, snapshot, timeout_s=target.timeout_s)
             listed = [group for name, group in (await reader.list_all()).items() if name in group_names]

@@ -8,6 +8,7 @@ from typing import Any, Final
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.dead_letters.causes import CauseCount, CauseCounter, CauseReport
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.cluster.status_json import iso_timestamp
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
@@ -23,7 +24,7 @@ _CSV_COLUMNS: Final = ("id", "count", "sent_back", "topic", "first", "last", "ex
 
 async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool, as_csv: bool = False) -> int:
     """Count the records in a dead-letter topic by cause, and print the causes, most frequent first."""
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         executor = cluster.operator
         identity = await executor.admin.identity()

@@ -25,6 +25,7 @@ from ktui.adapters.changes.registry import OPERATIONS_BY_NAME
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.change_command import is_given, parse_field_values
 from ktui.tui.cli.changes.run_change import execute_change, show_plan
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
@@ -77,7 +78,7 @@ async def reset_groups(
 
     If any reset would be blocked, none is applied.
     """
-    async with open_cluster(target, for_change=True) as cluster:
+    async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         executor = cluster.operator
         plans = [await executor.plan(change) for change in changes] if exports or executes else []
@@ -144,7 +145,7 @@ async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics
     """Print the committed offsets of the groups as CSV, including groups that have active members."""
     only = [parse_topic_selection(text) for text in topics]
     selected_topics = {topic for topic, _ in only}
-    async with open_cluster(target, for_change=True) as cluster:
+    async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         by_group = {}
         code = ExitCode.DONE

@@ -17,6 +17,7 @@ from ktui.adapters.groups.history.lag import GroupHistory, read_history
 from ktui.adapters.groups.model import Member
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.parsing.timestamps import iso_utc, parse_timestamp_ms
+from ktui.adapters.polling.scope import ALL_TOPICS
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
@@ -40,7 +41,7 @@ def parse_since(text: str) -> int:
 
 async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, as_json: bool) -> int:
     """Read and print a group's history, and return the exit code, which is nonzero if no history was found."""
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, scope=ALL_TOPICS) as cluster:
         snapshot = require_topics(await cluster.snapshot())
         history = await read_history(cluster.pool, snapshot.topics, group, since_ms)
     past = history.past

@@ -12,6 +12,7 @@ from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.polling.scope import ALL_TOPICS, COORDINATORS
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
@@ -28,7 +29,7 @@ async def list_groups(
     target: ConnectionConfig, *, with_lag: bool, as_json: bool, as_csv: bool = False
 ) -> int:
     """Fetch and print all consumer groups, optionally with their lag."""
-    async with open_cluster(target, with_timeline=False) as cluster:
+    async with open_cluster(target, scope=ALL_TOPICS if with_lag else COORDINATORS) as cluster:
         snapshot = await cluster.snapshot()
         if with_lag:
             groups, details, faults = await _fetch_groups_with_lag(

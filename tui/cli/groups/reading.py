@@ -10,6 +10,7 @@ from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
 from ktui.adapters.groups.history.commit_patterns import CommitPatternReader
 from ktui.adapters.groups.oneshot import GroupReader, offline_group_message
 from ktui.adapters.live.oneshot import open_cluster, require_topics
+from ktui.adapters.polling.scope import COORDINATORS
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.groups.json import describe_document
@@ -29,10 +30,16 @@ async def describe_groups(
     part of its lag.
     """
     requested = list(dict.fromkeys(names))
-    async with open_cluster(target, with_timeline=False) as cluster:
+    async with open_cluster(target, scope=COORDINATORS) as cluster:
         snapshot = require_topics(await cluster.snapshot())
-        habits = CommitPatternReader(cluster.pool, lambda: snapshot)
-        reader = GroupReader(cluster.pool, snapshot, timeout_s=target.timeout_s, read_habits=habits)
+        habits = CommitPatternReader(cluster.pool, cluster.newest)
+        reader = GroupReader(
+            cluster.pool,
+            snapshot,
+            timeout_s=target.timeout_s,
+            read_habits=habits,
+            load_topics=cluster.load_topics,
+        )
         known = await reader.list_all()
         groups = [known[name] for name in requested if name in known]
         offline = [

@@ -8,6 +8,7 @@ from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.queries import fetch_quotas
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
@@ -19,7 +20,7 @@ _ENTITY_TYPES: Final = ("user", "client-id", "ip")
 
 async def list_quotas(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:
     """Fetch and print all client quotas."""
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         quotas = await fetch_quotas(cluster.pool, timeout_s=target.timeout_s)
     if as_json:

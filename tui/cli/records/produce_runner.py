@@ -21,6 +21,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import CHANGE
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.records.encoding.topic_encoders import (
     TopicEncoders,
@@ -133,7 +134,7 @@ async def produce_lines(
     """
     if by is not None or target.schema_files:
         lines = replace(lines, encoders=await call_registry(partial(_load_encoders, target, topic, by)))
-    async with open_cluster(target, for_change=True) as cluster:
+    async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         tally = ProduceProgress()
         records = InputRecords(lines, tally=tally)

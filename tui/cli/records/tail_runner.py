@@ -122,6 +122,7 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
         for note in time_range_notes(spec):
             print_error(f"note: {note}")
     brokers, is_search = create_broker_lookup(target), is_multi_topic(spec.topic)
+    brokers.pool.shares_connections = True
     engine: ActiveTail | None = None
     output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
     decoder = _create_decoder(target, spec.topic)

@@ -12,6 +12,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.changes.run_change import print_message
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
@@ -37,7 +38,7 @@ async def show_configs(
 
     Without `keys` or `is_all`, only overrides are printed. Raises RequestError if a key does not exist.
     """
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         admin = cluster.operator.admin
         if owner.kind is ConfigResourceType.TOPIC:

@@ -15,6 +15,7 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.change_command import CONFIRMED
 from ktui.tui.cli.changes.run_change import (
     check_confirmed_names,
@@ -56,7 +57,7 @@ async def delete_topics(
     unique_names = list(dict.fromkeys(names))
     if not target.is_dry_run:
         check_confirmed_names(unique_names, confirmed, "topics")
-    async with open_cluster(target, for_change=True) as cluster:
+    async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         operator = cluster.operator
         changes = [DeleteTopic(name, None, ignores_tiered_storage) for name in unique_names]

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
@@ -11,10 +13,12 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
-from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
+from ktui.adapters.polling.scope import WHOLE_CLUSTER, Scope
+from ktui.adapters.polling.topic_details import TopicDetails, fetch_details_of_topics
 from ktui.frozen import frozen
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition, status_document, unhealthy_partitions
 from ktui.tui.cli.colour import supports_colour
@@ -79,7 +83,7 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
         with_log_dirs=lists_topics,
         with_settings=lists_topics,
         counts_hidden=lists_topics,
-        with_timeline=False,
+        scope=WHOLE_CLUSTER,
     ) as cluster:
         snapshot = require_topics(await cluster.snapshot())
         rates = None
@@ -134,14 +138,15 @@ async def describe_topics(
     target: ConnectionConfig, names: Sequence[str], *, as_json: bool, if_exists: bool = False
 ) -> int:
     """Print the details of the named topics, report any that do not exist, and return the exit code."""
-    async with open_cluster(target, with_log_dirs=True, with_settings=True, with_timeline=False) as cluster:
+    scope = Scope(frozenset(names))
+    async with open_cluster(target, with_log_dirs=True, with_settings=True, scope=scope) as cluster:
         snapshot = require_topics(await cluster.snapshot())
         unique_names = list(dict.fromkeys(names))
         topics = [found for name in unique_names if (found := snapshot.topics.get(name)) is not None]
-        described = [
-            (topic, await fetch_topic_details(cluster.pool, topic, timeout_s=target.timeout_s))
-            for topic in topics
-        ]
+        details = await fetch_details_of_topics(cluster.pool, topics, timeout_s=target.timeout_s)
+        described = list(zip(topics, details, strict=True))
+        missing = [name for name in unique_names if snapshot.topics.get(name) is None]
+        errors = await _missing_topic_errors(cluster, missing) if missing else ()
         dlq_candidates = (
             () if as_json else (topic.name for topic in topics if may_be_dead_letter_topic(topic.name))
         )
@@ -150,13 +155,20 @@ async def describe_topics(
         print_json(describe_document(snapshot, described))
     else:
         _print_descriptions(snapshot, described, dead_letters)
-    missing = [name for name in unique_names if name not in {topic.name for topic in topics}]
-    if missing:
-        from ktui.tui.cli.missing_names import missing_messages
-
-        for message in missing_messages("Topic", missing, [topic.name for topic in snapshot.topics]):
-            print_error(message)
+    for message in errors:
+        print_error(message)
     return ExitCode.REFUSED if missing and not if_exists else ExitCode.DONE
+
+
+async def _missing_topic_errors(cluster: OpenCluster, missing: Sequence[str]) -> list[str]:
+    """Return an error message for each missing topic, with suggestions if the other names can be read quickly."""
+    from ktui.tui.cli.missing_names import LOOKUP_TIMEOUT_S, missing_messages
+
+    existing: list[str] = []
+    with suppress(AdapterError, TimeoutError):
+        async with asyncio.timeout(LOOKUP_TIMEOUT_S):
+            existing = await cluster.topic_names()
+    return list(missing_messages("Topic", missing, existing))
 
 
 async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None:

@@ -8,6 +8,7 @@ from ktui.adapters.acls.model import ScramUser
 from ktui.adapters.acls.queries import fetch_users
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
@@ -17,7 +18,7 @@ from ktui.tui.views.users.rows import USER_COLUMNS, user_rows
 
 async def list_users(target: ConnectionConfig, *, as_json: bool, as_csv: bool = False) -> int:
     """Print the SCRAM users with their mechanisms, and return the exit code."""
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, scope=BROKERS) as cluster:
         await cluster.snapshot()
         users = await fetch_users(cluster.pool, timeout_s=target.timeout_s)
     if as_json:

@@ -30,9 +30,7 @@ class Reader:
     known = view().by_name
     watched_s: float | None = None
 
-    def __init__(
-        self, pool: object, snapshot: object, *, timeout_s: float, read_habits: object = None
-    ) -> None: ...
+    def __init__(self, pool: object, snapshot: object, *, timeout_s: float, **_: object) -> None: ...
 
     async def list_all(self) -> dict[str, GroupListing]:
         return dict(self.known)
@@ -50,7 +48,7 @@ class Reader:
 @pytest.fixture(autouse=True)
 def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     class Cluster:
-        pool = None
+        pool = newest = load_topics = None
 
         async def snapshot(self) -> ClusterSnapshot:
             return ClusterSnapshot(is_loaded=True)

@@ -32,7 +32,7 @@ async def test_the_document_holds_a_value_as_it_is(
         return
 
     @asynccontextmanager
-    async def open_cluster(_: ConnectionConfig) -> AsyncIterator[SimpleNamespace]:
+    async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield SimpleNamespace(operator=SimpleNamespace(admin=admin), snapshot=snapshot)
 
     monkeypatch.setattr(config_reading, "open_cluster", open_cluster)

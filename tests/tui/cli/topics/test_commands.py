@@ -73,6 +73,9 @@ class FakeCluster:
         self.snapshots += 1
         return SNAPSHOT
 
+    async def topic_names(self) -> list[str]:
+        return [topic.name for topic in TOPICS]
+
     async def wait_until_reachable(self) -> None:
         """A broker has answered."""
 
@@ -171,22 +174,23 @@ async def test_partitions_by_class_as_json(stage: Stage, capsys: pytest.CaptureF
     assert (problem["topic"], problem["partition"], problem["class"]) == ("short", 1, "under-min-isr")
 
 
-async def fake_details(pool: object, topic: Topic, *, timeout_s: float) -> TopicDetails:
+async def fake_details(pool: object, topics: list[Topic], *, timeout_s: float) -> list[TopicDetails]:
     configs = (
         ConfigValue("a.secret", None, ConfigSource.TOPIC, True, False, None, None),
         ConfigValue("retention.ms", "1\x1b[31m", ConfigSource.TOPIC, False, False, None, None),
         ConfigValue("segment.ms", "7", ConfigSource.DEFAULT, False, False, None, None),
     )
     eligible: Mapping[int, tuple[int, ...]] = {0: (2,)}
-    return TopicDetails(
+    details = TopicDetails(
         {0: 0}, {0: 1234}, eligible, configs, (ReadFailure("offsets", "orders, broker 2", "hung", 1.0),)
     )
+    return [details] * len(topics)
 
 
 async def test_describe_as_json(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(topic_reading, "fetch_topic_details", fake_details)
+    monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
     assert await describe_topics(stage.target, ["orders", "orders"], as_json=True) == 0
     document = json.loads(capsys.readouterr().out)
     (topic,) = document["topics"]
@@ -214,7 +218,7 @@ async def test_describe_as_json(
 async def test_describe_for_people_lets_nothing_through_to_the_terminal(
     stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(topic_reading, "fetch_topic_details", fake_details)
+    monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
     assert await describe_topics(stage.target, ["orders", "no\x1b[2Jpe"], as_json=False) == 1
     told = capsys.readouterr()
     assert "1,234" in told.out
