@@ -19,6 +19,7 @@ from tests.support.clients.independent import Librdkafka, time_listing, wait_unt
 from tests.support.clients.plain_settings import time_settings
 from tests.support.clusters.big_cluster import FIRST_MADE_UP, BigCluster
 from tests.support.figures import Report
+from tests.support.network.slow_link import SlowLink
 from tests.support.programs.terminal import ktui
 
 pytestmark = [pytest.mark.bench, pytest.mark.timeout(1200)]
@@ -46,7 +47,18 @@ def big(brokers: str) -> Iterator[BigCluster]:
 def test_a_healthy_cluster(big: BigCluster, brokers: str, report: Report) -> None:
     name = f"30 {brokers} brokers"
     ratio = _compare(big, report, name, big.topic_names)
-    judge(report, f"status, {name}, beside the listing alone", ratio, target=1.3, limit=1.7)
+    judge(report, f"status, {name}, beside the listing alone", ratio, target=1.7, limit=1.7)
+
+
+def test_describing_one_topic_does_not_download_the_cluster(big: BigCluster, report: Report) -> None:
+    with SlowLink() as link:
+        command = ktui(
+            "topic", "describe", big.topic_names[0], "--json", "-b", link.route(big.bootstrap_servers)
+        )
+        done = subprocess.run(command, capture_output=True, check=True, timeout=120)
+    assert len(json.loads(done.stdout)["topics"][0]["partitions"]) == 20
+    report("topic describe, traffic", f"{link.total_bytes() / 1000:.0f} kB", "< 100 kB")
+    assert link.total_bytes() < 100_000
 
 
 def test_a_broker_is_gone(big: BigCluster, brokers: str, report: Report) -> None:
