@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from typing import Final
 
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
@@ -80,6 +81,10 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     shown = [
         PanelRow(_lagging_group_line(detail, listed, width), _group_link(detail)) for detail in lagging[:rows]
     ]
+    unknown = [name for name in _unmeasured_groups(facts) if name not in listed and name not in keeping_up]
+    if unknown and len(shown) < rows and (shown or keeping_up or not groups.stale_coordinators):
+        names = f"lag unknown: {', '.join(map(safe, unknown))}"
+        shown.append(PanelRow((TextRun(names, Tone.WARN),), RowLink(GROUPS)))
     if keeping_up and len(shown) < rows:
         names = f"keeping up: {', '.join(map(safe, keeping_up))}"
         shown.append(PanelRow((TextRun(names, Tone.MUTED),), RowLink(GROUPS)))
@@ -95,6 +100,16 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         )
     headings = TextRun(f"lag{fit('time', _TIME_LAG_WIDTH + 1, Align.RIGHT)}", Tone.MUTED)
     return Panel((title, *counts), (headings,) if lagging else (), tuple(shown))
+
+
+def _unmeasured_groups(facts: OverviewFacts) -> Iterator[str]:
+    """Yield the groups whose coordinator does not respond, or that lack an end offset while a broker is down."""
+    groups, are_all_up = facts.groups, count_brokers_up(facts.snapshot) == len(facts.snapshot.brokers)
+    for group in groups.listed[:MAX_POLLED_GROUPS]:
+        detail = groups.details.get(group.name)
+        parts = () if are_all_up or detail is None else detail.parts or ()
+        if groups.is_stale(group) or any(part.end is None and part.committed is not None for part in parts):
+            yield group.name
 
 
 def _no_groups_message(facts: OverviewFacts) -> str:

@@ -261,7 +261,17 @@ def test_empty_and_unreachable_groups_are_not_said_to_keep_up() -> None:
     }
     names = listed("dead", "Empty"), listed("live"), listed("stale", coordinator=2)
     groups = view(*names, details=details, stale_coordinators=frozenset({2}))
-    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["keeping up: live"]
+    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [
+        "lag unknown: stale",
+        "keeping up: live",
+    ]
+
+
+def test_a_group_stays_listed_while_its_leader_does_not_respond() -> None:
+    groups = view(listed("billing"), details={"billing": detail("billing", part(0, 5, None))})
+    assert lines(group_panel(facts(without_broker_2(small()), groups=groups), 70, 8)) == [
+        "lag unknown: billing"
+    ]
 
 
 def test_groups_that_are_behind_come_first_then_the_names_of_those_that_keep_up() -> None:
