@@ -39,7 +39,8 @@ def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
         return [*steps, tuple(unreachable)]
     steps += _broker_steps([problem for problem in brokers if problem.about.broker in voters])
     steps += _broker_steps([problem for problem in brokers if problem.about.broker not in voters])
-    return steps + [(each,) for each in of(ProblemKind.CONTROLLER_MISSING) if each.explained_by is None]
+    spare = (each for each in of(ProblemKind.CONTROLLER_MISSING) if each.about.controller not in broker_ids)
+    return steps + [(each,) for each in spare if each.explained_by is None]
 
 
 def _broker_steps(pending: Sequence[Problem]) -> Iterator[RecoveryStep]:

@@ -135,7 +135,8 @@ class RateTotals:
         self.slots.begin()
         for broker, is_available in brokers.items():
             self._record_rate(broker, sums.broker(broker) if is_available else nan, sums, seconds)
-        is_complete = bool(brokers) and not sums.has_gaps and False not in brokers.values()
+        # If every broker is missing, it may be ktui that is cut off.
+        is_complete = any(brokers.values()) and not sums.has_gaps and False not in brokers.values()
         self._record_rate(CLUSTER, sums.total() if is_complete else nan, sums, seconds)
         self.unmeasured = None if is_complete else sums.unmeasured
         self._update_record_sizes(sums, brokers)

@@ -230,4 +230,6 @@ def _describe_control_plane(snapshot: ClusterSnapshot) -> str:
         sum(1 for controller in snapshot.controllers if controller.answers),
         len(snapshot.controllers),
     )
+    if not responding:
+        return "nothing that ktui can reach"
     return f"{responding} of {total} controllers responding, but no quorum leader"

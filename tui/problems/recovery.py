@@ -18,6 +18,8 @@ def describe_step(step: RecoveryStep) -> str:
     first = step[0]
     if first.kind is ProblemKind.NO_CONTROLLER and first.next is not SuggestedAction.START:
         return "wait for the election" if first.next is SuggestedAction.WAIT else "check the controller logs"
+    if first.kind is ProblemKind.NO_CONTROLLER and first.explained_by:
+        return "check the controllers"  # no node responds, and they may only be behind a firewall
     if first.about.broker is None:
         return next_step(first).words
     names = [str(problem.about.broker) for problem in step[:_MAX_NAMED_BROKERS]]

@@ -38,7 +38,7 @@ def check_controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield the problems with ZooKeeper, the active controller and the voters of the KRaft quorum."""
     if snapshot.mode is not Mode.KRAFT:
         yield from _check_zookeeper(snapshot)
-    if not snapshot.has_no_controller:
+    if not snapshot.has_no_controller and not _is_every_node_silent(snapshot):
         yield from _check_voters(snapshot)
     elif snapshot.mode is Mode.ZOOKEEPER:
         reason = snapshot.controller_reason
@@ -50,6 +50,13 @@ def check_controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         yield _no_leader_problem(snapshot)
         for probe in unresponsive_controllers(snapshot.controllers):
             yield _missing_controller_problem(snapshot, probe)
+
+
+def _is_every_node_silent(snapshot: ClusterSnapshot) -> bool:
+    """Return whether no broker and no controller responds, so that none is left to report a lost quorum."""
+    is_unanswered = snapshot.is_unanswered and snapshot.authentication_fault is None
+    answers = {probe.answers for probe in snapshot.controllers}
+    return is_unanswered and snapshot.controller is None and answers == {False}
 
 
 def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:

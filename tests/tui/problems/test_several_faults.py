@@ -14,6 +14,7 @@ from ktui.adapters.cluster.events import (
     SourceState,
 )
 from ktui.adapters.cluster.model import (
+    NO_BROKER,
     NO_ZOOKEEPER,
     Broker,
     BrokerState,
@@ -203,3 +204,22 @@ def test_a_dead_broker_does_not_return_when_zookeeper_renews_its_session() -> No
         scripted.tell(scripted.brokers(*registered, source=SourceName.ZOOKEEPER))
     assert scripted.reducer.snapshot.broker(3).since == START
     assert [line for line in scripted.lines() if line.startswith("broker")] == ["broker-left 3"]
+
+
+@pytest.mark.parametrize(
+    ("voters", "steps"),
+    [((101, 102, 103), "check the controllers, then start the brokers"), ((1, 2, 3), "start the brokers")],
+)
+def test_the_controllers_come_first_when_every_node_is_down(voters: tuple[int, ...], steps: str) -> None:
+    scripted = cluster(1, 2, 3)
+    scripted.tell(
+        SourceState(scripted.stamp(), *NO_BROKER, "refused", blocks=True),
+        ControllerChanged(scripted.stamp(), None, "no broker or controller is responding"),
+        ControllersAsked(
+            scripted.stamp(), tuple(ControllerProbe(voter, "host:9093", False) for voter in voters)
+        ),
+    )
+    snapshot = scripted.reducer.snapshot
+    found = problems(snapshot)
+    (problem,) = found.counted_problems
+    assert text(next_step_line(problem, snapshot, str, 120, found.problems)).startswith(f"Next: {steps}")
