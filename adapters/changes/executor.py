@@ -25,6 +25,7 @@ from ktui.adapters.changes.guard import (
 )
 from ktui.adapters.changes.lock import WriteLock
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext, ReportProgress
+from ktui.adapters.changes.optional_reads import optional_reads_timeout
 from ktui.adapters.changes.permissions import missing_permissions
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, PlanDraft
 from ktui.adapters.changes.registry import OPERATIONS_BY_NAME, operation_for
@@ -141,11 +142,13 @@ class ChangeExecutor:
             self.admin, self._target, identity, self.snapshot(), self._principal, self.state_folder
         )
         try:
-            draft = await operation.plan(context, change)
+            with optional_reads_timeout(self._target.timeout_s):
+                draft = await operation.plan(context, change)
         except AuthorizationError as error:
             raise _with_required_permissions(error, operation) from None
         needs = operation.required_permissions(draft.change)
-        missing = await missing_permissions(self.admin, needs, operation.not_done_text(draft.change))
+        with optional_reads_timeout(self._target.timeout_s):
+            missing = await missing_permissions(self.admin, needs, operation.not_done_text(draft.change))
         return self._complete_plan(draft, identity, missing)
 
     async def refusals(self, change: Change) -> tuple[GuardRefusal, ...]:
@@ -305,7 +308,8 @@ class ChangeExecutor:
             operation.subject(plan.change), operation.done, operation.confirmation(plan.change), typed
         )
         try:
-            await operation.recheck(self.admin, plan.change)
+            with optional_reads_timeout(self._target.timeout_s):
+                await operation.recheck(self.admin, plan.change)
         except WrongClusterError as error:
             raise wrong_cluster_refusal(error, operation.not_done_text(plan.change)) from error
 

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from enum import Enum
 from typing import Final, TypeVar
 
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.common.errors import AdapterError
 
 BEST_EFFORT_TIMEOUT_S: Final = 3.0
@@ -25,10 +27,24 @@ class Unknown(Enum):
 UNKNOWN: Final = Unknown.UNKNOWN
 
 
+_LEAST_TIMEOUT_S: ContextVar[float] = ContextVar("_LEAST_TIMEOUT_S", default=0.0)
+
+
+@contextmanager
+def optional_reads_timeout(timeout_s: float) -> Iterator[None]:
+    """Give every best-effort request in the block at least this long, so that a plan follows `--timeout`."""
+    token = _LEAST_TIMEOUT_S.set(timeout_s)
+    try:
+        yield
+    finally:
+        _LEAST_TIMEOUT_S.reset(token)
+
+
 async def best_effort(question: Awaitable[T], *, within_s: float = BEST_EFFORT_TIMEOUT_S) -> T | Unknown:
     """Await a request and return its result, or UNKNOWN if it fails or times out."""
     try:
-        return await asyncio.wait_for(question, within_s)
+        async with network_timeout(max(within_s, _LEAST_TIMEOUT_S.get())):
+            return await question
     except (AdapterError, TimeoutError):
         return UNKNOWN
 

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Container, Iterable, Mapping, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.broker_configs import describe_broker_config_entries
 from ktui.adapters.client.requests.config_values import config_values, decode_config_source
@@ -172,7 +173,7 @@ class NodeReader:
         """Return a controller with its configs if they are readable, or None if it does not respond."""
         is_named, node = address in self._named, None
         try:
-            async with asyncio.timeout(None if is_named else CONTROLLER_TIMEOUT_S):
+            async with nullcontext() if is_named else network_timeout(CONTROLLER_TIMEOUT_S):
                 versions = await self._controller_client.on_broker(ApiKey.API_VERSIONS, address, api_versions)
             node = Node(controller, str(address), versions, is_broker=False, is_controller=True)
             return node if controller is None else await _with_configs(self._controller_client, address, node)

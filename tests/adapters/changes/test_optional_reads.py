@@ -4,11 +4,18 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable
+from pathlib import Path
 
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.operations.delete_topic import DeleteTopic
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_cluster import LittleCluster
+from tests.support.virtual_time import run_virtual
 
 
 async def none_there() -> None:
@@ -35,3 +42,18 @@ def test_nobody_asks_it_for_yes_or_no() -> None:
         bool(UNKNOWN)
     assert unknown_to_none(UNKNOWN) is None
     assert unknown_to_none(0) == 0
+
+
+@pytest.mark.parametrize(("timeout_s", "size"), [(60, 4096), (10, None)])
+def test_the_reads_of_a_plan_follow_the_timeout(
+    timeout_s: float, size: int | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    admin = FakeAdmin()
+    admin.put("orders", ((1, 2),))
+    LittleCluster(admin)
+    monkeypatch.setattr(admin, "bytes_on_disk", lambda _: asyncio.sleep(30, 4096))
+    paths = ChangePaths(tmp_path / "audit.jsonl", tmp_path / "deleted")
+    executor = ChangeExecutor(admin, ConnectionConfig(timeout_s=timeout_s), paths=paths)
+    impact = run_virtual(executor.plan(DeleteTopic("orders")), monkeypatch).impact
+    assert impact is not None
+    assert impact.size_bytes == size
