@@ -285,6 +285,7 @@ class WatchedCluster:
             if (
                 summary.health is ClusterHealth.CONNECTING
                 and time.monotonic() - self._began_at > FIRST_RESPONSE_TIMEOUT_S
+                and time.monotonic() - feed.cluster.pool.network.logged_in_at() > FIRST_RESPONSE_TIMEOUT_S
             ):
                 summary = (
                     summary

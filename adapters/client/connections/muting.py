@@ -16,13 +16,13 @@ from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.protocol.error_codes import ErrorCode, ThrottledError
 from ktui.adapters.common.errors import RequestError
 
-_THROTTLE_TIME_AT: Final[dict[int, int]] = {ApiKey.OFFSET_DELETE: 2} | dict.fromkeys((
+_THROTTLE_TIME_AT: Final[dict[int, int]] = {ApiKey.OFFSET_DELETE: 2, **dict.fromkeys((
     ApiKey.FETCH, ApiKey.OFFSET_COMMIT, ApiKey.CREATE_TOPICS, ApiKey.DELETE_TOPICS, ApiKey.DELETE_RECORDS,
     ApiKey.INIT_PRODUCER_ID, ApiKey.ADD_PARTITIONS_TO_TXN, ApiKey.END_TXN, ApiKey.CREATE_ACLS, ApiKey.DELETE_ACLS,
     ApiKey.ALTER_REPLICA_LOG_DIRS, ApiKey.CREATE_PARTITIONS, ApiKey.DELETE_GROUPS, ApiKey.ELECT_LEADERS,
     ApiKey.INCREMENTAL_ALTER_CONFIGS, ApiKey.ALTER_PARTITION_REASSIGNMENTS, ApiKey.ALTER_CLIENT_QUOTAS,
     ApiKey.ALTER_USER_SCRAM_CREDENTIALS, ApiKey.UPDATE_FEATURES, ApiKey.UNREGISTER_BROKER,
-), 0)  # fmt: skip
+), 0)}  # fmt: skip
 """The position of `throttle_time_ms` in each response."""
 _FIRST_VERSION: Final[dict[int, int]] = {ApiKey.OFFSET_COMMIT: 3}
 

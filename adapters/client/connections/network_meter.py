@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections import defaultdict, deque
 from collections.abc import Collection
 from math import inf
@@ -109,11 +110,11 @@ class NetworkMeter:
     @property
     def is_logging_in(self) -> bool:
         """Whether a login is running or waiting for its turn."""
-        return any(progress.waiting_since is None for progress in self.attempts.values())
+        return any(progress.waiting_since is None for progress in list(self.attempts.values()))
 
     def logged_in_at(self) -> float:
-        """Return the time of the last successful login, or the current time while one is running."""
-        return asyncio.get_running_loop().time() if self.is_logging_in else self._logged_in_at
+        """Return the time of the last successful login, or the current time while one is running. Thread-safe."""
+        return time.monotonic() if self.is_logging_in else self._logged_in_at
 
     @property
     def is_busy(self) -> bool:

@@ -29,6 +29,7 @@ _UPLOAD_BYTES_PER_ROUND_TRIP: Final = 16_000
 async def sliding_timeout(deadline: Callable[[], float]) -> AsyncIterator[None]:
     """Like `asyncio.timeout_at`, but call `deadline` again when the time is up, because it may have moved."""
     loop = asyncio.get_running_loop()
+    timer: asyncio.TimerHandle
 
     def check(may_defer: bool = True) -> None:
         nonlocal timer
@@ -41,7 +42,7 @@ async def sliding_timeout(deadline: Callable[[], float]) -> AsyncIterator[None]:
             limit.reschedule(now)
 
     async with asyncio.timeout(None) as limit:
-        timer: asyncio.TimerHandle = loop.call_at(max(deadline(), loop.time()), check)
+        timer = loop.call_at(max(deadline(), loop.time()), check)
         try:
             yield
         finally:

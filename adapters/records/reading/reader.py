@@ -206,6 +206,7 @@ class BrokerReader:
     def _excusing_progress(self, cursors: Sequence[PartitionCursor]) -> Iterator[None]:
         """Keep the partitions from counting as silent during a login or while their records arrive."""
         loop = asyncio.get_running_loop()
+        timer: asyncio.TimerHandle
 
         def check() -> None:
             nonlocal timer

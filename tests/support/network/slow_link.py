@@ -118,7 +118,9 @@ class SlowLink:
                 response = response.replace(host + real.to_bytes(size), host + own.to_bytes(size))
         return response
 
-    async def transmit(self, direction: str, frame: bytes, writer: asyncio.StreamWriter) -> None:
+    async def transmit(
+        self, direction: str, frame: bytes, writer: asyncio.StreamWriter, exchange: Exchange | None
+    ) -> None:
         """Write a frame at the link's rate. Connections take turns packet by packet."""
         step = _PACKET_BYTES if self.mbit else len(frame)
         for at in range(0, len(frame), step):
@@ -128,6 +130,8 @@ class SlowLink:
                 self._free_at[direction] = start + len(packet) * 8e-6 / mbit
                 await asyncio.sleep(self._free_at[direction] - time.monotonic())
             await self.hang_if_dropped()
+            if exchange is not None:  # Before the write, which may wake a test in another thread.
+                exchange.end, exchange.received = time.monotonic(), at + len(packet)
             writer.write(packet)
             await writer.drain()
 
@@ -230,9 +234,7 @@ class _Relay:
                 if exchange.api == "SaslAuthenticate" and not self._has_logged_in:
                     self._has_logged_in = True
                     await asyncio.sleep(self._link.login_s)
-            await self._link.transmit(direction, frame, writer)
-            if exchange is not None:
-                exchange.end, exchange.received = time.monotonic(), len(frame)
+            await self._link.transmit(direction, frame, writer, exchange)
 
 
 async def _read_frames(reader: asyncio.StreamReader, frames: asyncio.Queue[tuple[float, bytes]]) -> None:
