@@ -247,11 +247,8 @@ async def _still_reassigning(
 
 
 def _order_warnings(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
-    """Warn about the moves that put a new replica first, because their old preferred leader is no longer known."""
-    count = sum(
-        move.replicas[0] in move.adding and len(move.replicas) > len(move.adding) + 1
-        for move in moves.values()
-    )
+    """Warn about the moves that remove a replica. Kafka lists it last, wherever it was before."""
+    count = sum(bool(move.removing) and len(move.replicas) > len(move.adding) + 1 for move in moves.values())
     if count:
         yield (
             f"Kafka does not restore the replica order, so {format_count(count, 'partition')} may get another "

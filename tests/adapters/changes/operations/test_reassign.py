@@ -277,7 +277,8 @@ async def test_a_cancellation_tells_of_a_throttle_where_there_is_one(
 ) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
     cluster.brokers = {"1": rates}
-    warnings = (await operator.plan(CancelReassignment({"others": (0,)}))).warnings
+    order, *warnings = (await operator.plan(CancelReassignment({"others": (0,)}))).warnings
+    assert "1 partition may get another preferred leader" in order
     assert [warning.startswith("Broker 1 is throttled.") for warning in warnings] == [True] * count
 
 
