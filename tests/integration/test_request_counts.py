@@ -27,6 +27,8 @@ COUNT: Final = 30
 """The number of topics and of groups. It is above every limit, so a request for each of them fails the test."""
 BROKERS: Final = 3
 RECORDS: Final = 4
+MIN_TOPIC_BYTES: Final = 32
+"""The least that a topic adds to a Metadata response. Responses without topics differ by less."""
 CONNECTING: Final = frozenset({"TCP", "ApiVersions", "DescribeCluster"})
 HEALTH: Final = frozenset({"DescribeQuorum", "ListPartitionReassignments", "FetchSnapshot"})
 """Requests that are repeated by the clock, so that their number depends on the machine's speed."""
@@ -49,7 +51,9 @@ class Counted:
         )
         assert done.returncode == 0, done.stdout + done.stderr
         counts = self.link.counts()
-        counts["Metadata"] -= counts["TCP"]  # Each connection verifies the cluster ID.
+        # Metadata for no topics verifies each connection, and polls the controller in ZooKeeper mode.
+        sizes = [each.received for each in self.link.exchanges if each.api == "Metadata" and each.end]
+        counts["Metadata"] = sum(size >= min(sizes) + MIN_TOPIC_BYTES for size in sizes)
         excess = {
             api: counts[api]
             for api in counts.keys() - CONNECTING - uncounted
@@ -90,7 +94,7 @@ def counted(healed: Sandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
 
 
 def test_topic_commands(counted: Counted) -> None:
-    limits = {"Metadata": 3, "DescribeConfigs": BROKERS + 4, "DescribeLogDirs": BROKERS}
+    limits = {"Metadata": 2, "DescribeConfigs": BROKERS + 4, "DescribeLogDirs": BROKERS}
     counted.run("status", limits={**limits, "DescribeLogDirs": 2 * BROKERS}, uncounted=HEALTH)
     listed = json.loads(counted.run("topic", "list", "--json", limits=limits, uncounted=HEALTH))["topics"]
     all_topics_bytes = counted.largest("Metadata")
@@ -136,7 +140,10 @@ def test_record_commands_and_topic_create(counted: Counted) -> None:
     assert counted.run("tail", topic, "--from", "-2", limits=limits).count("value") == 2
     assert counted.run("tail", topic, "--key", "key", limits=limits).count("value") == RECORDS
     counted.run(
-        "produce", topic, limits={"Metadata": 6, "DescribeConfigs": 2, "InitProducerId": 1, "Produce": 1}
+        "produce",
+        topic,
+        limits={"Metadata": 4, "DescribeConfigs": 2, "Produce": 1},
+        uncounted=frozenset({"InitProducerId"}),  # retried until a new broker has a block of IDs
     )
     assert counted.largest("Metadata") < 500
 
