@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from functools import partial
 from typing import Final
 
@@ -38,26 +38,31 @@ async def check_fewer_replicas(
     is_strict = min_isr_strictness(releases)
     topics_by_warning: dict[str, list[str]] = {}
     for topic, factor in factors.items():
-        if warning := _warning(factor, min_isrs.get(topic), is_strict):
+        for warning in _warnings(factor, min_isrs.get(topic), is_strict):
             topics_by_warning.setdefault(warning, []).append(topic)
     warnings = tuple(f"{_format_names(topics)}: {warning}" for warning, topics in topics_by_warning.items())
-    stopped = [topic for topic, min_isr in min_isrs.items() if is_strict and min_isr > factors[topic]]
-    if not stopped:
+    # A partition that is already below its min ISR has no such writes to lose.
+    stopped = {
+        topic
+        for (topic, index), replicas in after.items()
+        if len(replicas) < min_isrs.get(topic, 0) <= len(before[topic, index])
+    }
+    if not (is_strict and stopped):
         return warnings, ()
     reason = (
-        f"Nothing was reassigned: every acks=all write to {_format_names(stopped)} would fail. Lower {_MIN_ISR} "
-        "first, or pass --ignore-min-isr to partition reassign."
+        f"Nothing was reassigned: every acks=all write to {_format_names(sorted(stopped))} would fail. "
+        f"Lower {_MIN_ISR} first, or pass --ignore-min-isr to partition reassign."
     )
     return warnings, (GuardRefusal(GuardName.MIN_ISR, reason),)
 
 
-def _warning(factor: int, min_isr: int | None, is_strict: bool | None) -> str | None:
+def _warnings(factor: int, min_isr: int | None, is_strict: bool | None) -> Iterator[str]:
     if min_isr is None:
-        return f"{_MIN_ISR} is unknown, so acks=all writes may fail with a replication factor of {factor}."
-    warning = min_isr_warning(factor, min_isr, is_strict=is_strict)
-    if warning is None and factor == 1:
-        return "with one replica, a broker restart takes a partition offline, and a disk failure loses its records."
-    return warning
+        yield f"{_MIN_ISR} is unknown, so acks=all writes may fail with a replication factor of {factor}."
+    elif warning := min_isr_warning(factor, min_isr, is_strict=is_strict):
+        yield warning
+    if factor == 1:
+        yield "with one replica, a broker restart takes a partition offline, and a disk failure loses its records."
 
 
 async def _read_min_isrs(admin: AdminClient, topics: Collection[str]) -> dict[str, int]:

@@ -28,6 +28,8 @@ def given(admin: FakeAdmin, release: str | None, min_isr: int | None) -> None:
         ("4.4", 2, (1,), "with one replica"),
         (None, 2, (1,), "may always fail"),
         ("4.4", None, (1, 2), "unknown"),
+        ("4.4", None, (1,), "with one replica"),
+        ("3.6", 4, (1, 2), "would always fail"),
         ("4.4", 1, (1, 2), None),
         ("3.6", 3, (3, 2, 1), None),
     ],
