@@ -25,13 +25,19 @@ def java(key: bytes) -> int:
     return int(murmur2(key)) & 0x7FFFFFFF
 
 
-def fill(admin: FakeAdmin, place: Callable[[bytes], int], policy: str = "compact", keys: int = 30) -> None:
+def fill(
+    admin: FakeAdmin,
+    place: Callable[[bytes], int],
+    policy: str = "compact",
+    keys: int = 30,
+    topic: str = "users",
+) -> None:
     logs = LittleLetters(admin)
-    logs.make("users", 6)
+    logs.make(topic, 6)
     for key in KEYS[:keys]:
-        logs.put(("users", place(key) % 6), key, b"v")
+        logs.put((topic, place(key) % 6), key, b"v")
     configs = [{"name": "cleanup.policy", "value": policy}]
-    result = {"resource_type": 2, "resource_name": "users", "configs": configs}
+    result = {"resource_type": 2, "resource_name": topic, "configs": configs}
     admin.link.answer(ApiKey.DESCRIBE_CONFIGS, lambda _: {"results": [result]})
 
 

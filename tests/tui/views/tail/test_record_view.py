@@ -12,6 +12,7 @@ from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.tui.views.tail.export import export_records
+from ktui.tui.views.tail.record_view import MAX_COPY_LENGTH
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.decoding.test_decoder import framed
 from tests.tui.builders import NOW
@@ -234,3 +235,13 @@ async def test_unicode_escapes_are_readable_but_copied_as_they_were_produced(tai
         assert r'"\u001b\u202e \ud800"' in ui.text
         await ui.press("y")
         assert ui.app.clipboard == value
+
+
+async def test_a_truncated_value_is_not_copied(tails: Tails) -> None:
+    """The kept part just fits the clipboard, and the whole record can no longer be fetched."""
+    async with tail_of(tails) as ui:
+        await open_record(ui, tails.last, record(17, value=b"x" * MAX_COPY_LENGTH, cut=1))
+        await ui.until(lambda: "no longer exists" in ui.text)
+        await ui.press("y")
+        assert not ui.app.clipboard
+        assert "Too large to copy" in ui.text

@@ -2,13 +2,22 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+from unittest.mock import AsyncMock, Mock
+from zlib import crc32
+
 import pytest
 
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.resend.lookups import NewerRecords
 from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.tui.dialogs.records import produce_form
 from ktui.tui.views.resend import form
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.test_key_placement import KEYS, fill, java
 from tests.tui.made_up_groups import view
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import give, tail_of
@@ -189,3 +198,28 @@ async def test_from_the_brace_the_cursor_goes_to_the_end_of_a_long_value(
         await ui.press("down", "0", "ctrl+s")
         await ui.until(lambda: bool(sent))
         assert sent[0].value == b'{"note":"%b0"}' % (b"x" * 90)
+
+
+@pytest.mark.usefixtures("sent")
+async def test_an_edited_key_that_would_miss_its_partition_needs_one(
+    tails: Tails, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    admin = FakeAdmin()
+    fill(admin, crc32, topic="orders")
+    key = next(key for key in KEYS if crc32(key) % 6 != java(key) % 6)
+    partition = crc32(key) % 6
+    operator = ChangeExecutor(admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
+    cluster = Mock(operator=Mock(plan=operator.plan, apply=AsyncMock()))
+    monkeypatch.setattr(form, "write", lambda _, change: produce_form.write(cluster, change))
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [PAID])
+        await ui.press("P")
+        await ui.until(lambda: "newer records" in ui.text)
+        await ui.press("shift+tab", "shift+tab", "end", "ctrl+u", *key.decode(), "ctrl+s")
+        await ui.until(lambda: "in place." in ui.text)
+        assert f"This key is in partition {partition}" in ui.text
+        assert not cluster.operator.apply.called
+        await ui.press("shift+tab", str(partition), "ctrl+s")
+        await ui.until(lambda: cluster.operator.apply.called)
+    (plan,) = cluster.operator.apply.call_args.args
+    assert plan.change.records.record == NewRecord(PAID.value, key, PAID.headers, partition, number=0)
