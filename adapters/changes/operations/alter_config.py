@@ -52,6 +52,8 @@ _BUILT_IN_DEFAULTS = dict.fromkeys(
     (REMOTE_STORAGE, "remote.log.delete.on.disable", "remote.log.copy.disable"), "false"
 )
 """The values that these topic configs revert to, because they inherit from no broker config."""
+UNDO_CAUTION = "this can permanently delete records: "
+"""The prefix of undo instructions that, for example, shorten the retention again."""
 _NormalizedValue = tuple[str | Decimal, ...] | None
 """A config value as normalized by `normalize_config_value`, or None if the value is inherited."""
 
@@ -191,7 +193,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     draft = PlanDraft(
         replace(change, endangers_remote_records=endangers),
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
-        undo=_undo_text(change, current),
+        undo=(UNDO_CAUTION if _undo_removes_records(change, known) else "") + _undo_text(change, current),
         facts=tuple(_diff_lines(change, known)),
         warnings=tuple(_plan_warnings(change, current, risks, context.target.protected_topics)),
         receiver=owner.text if owner.subject.kind is SubjectKind.BROKER else None,
@@ -348,6 +350,14 @@ def _find_risks(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list
     return config_warnings(values, {**change.sets, **deleted})
 
 
+def _undo_removes_records(change: AlterConfig, current: Mapping[str, ConfigValue]) -> bool:
+    """Return whether going back to the current values can remove records that the new ones would keep."""
+    before = {key: value.value for key, value in current.items()}
+    after = {**change.sets, **dict.fromkeys(change.deletes)}
+    restored = {key: before[key] for key in after if key in before}
+    return any(risk.removes_records for risk in config_warnings(before | after, restored))
+
+
 def _plan_warnings(
     change: AlterConfig,
     current: Mapping[str, ConfigValue] | None,
@@ -363,6 +373,13 @@ def _plan_warnings(
         value = (current or {}).get(key)
         if value is not None and value.source is not change.owner.own_source:
             yield f"{key} has no override to remove, so it will not change."
+    tiering = (current or {}).get("remote.log.storage.system.enable")
+    if tiering and tiering.value == "true" and any(risk.key == "log.retention.bytes" for risk in risks):
+        # Kafka creates the index with its own retention.ms and cleanup.policy, but inherits the size limit.
+        yield (
+            f"{REMOTE_METADATA_TOPIC} inherits this limit, and tiered topics can lose their remote records once "
+            "it is reached. Set retention.bytes=-1 on that topic first."
+        )
     if any(risk.removes_records for risk in risks):
         yield from remote_metadata_warnings(change.owner.name)
         # The protected-topic guard does not check broker-level defaults.

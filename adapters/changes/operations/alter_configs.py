@@ -19,6 +19,7 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.evidence import ChangeEvidence, with_message
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.alter_config import (
+    UNDO_CAUTION,
     AlterConfig,
     AlterConfigOperation,
     alter_config_error,
@@ -114,10 +115,12 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         drafts = [draft for draft, _ in planned]
         topics = tuple(draft.change for draft in drafts if isinstance(draft.change, AlterConfig))
         names = _topic_names(topics)
+        caution = UNDO_CAUTION if any(draft.undo.startswith(UNDO_CAUTION) for draft in drafts) else ""
         return PlanDraft(
             AlterConfigs(topics),
             request=f"IncrementalAlterConfigs: {len(topics)} topics, {describe_config_change(topics[0])}",
-            undo="; ".join(_undo_commands(topics, [inverse for _, inverse in planned], context.target)),
+            undo=caution
+            + "; ".join(_undo_commands(topics, [inverse for _, inverse in planned], context.target)),
             facts=tuple(
                 f"{name}   {fact}" for name, draft in zip(names, drafts, strict=True) for fact in draft.facts
             ),

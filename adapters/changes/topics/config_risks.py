@@ -36,11 +36,11 @@ _Test = Callable[[str | None, str | None], bool]
 
 
 def _limit(text: str | None) -> Decimal | None:
-    """Parse a limit, in which -1 means unlimited. Returns None for anything but a number."""
+    """Parse a limit, in which any negative number means unlimited. Returns None for anything but a number."""
     value = normalize_config_value(text or "")[0]
     if not isinstance(value, Decimal):
         return None
-    return Decimal("Infinity") if value == -1 else value
+    return Decimal("Infinity") if value < 0 else value
 
 
 def _lowered(old: str | None, new: str | None) -> bool:

@@ -43,6 +43,7 @@ async def test_one_request_and_each_gets_its_own_value_back(
     )
     assert plan.warnings == ("refunds: retention.ms: Records older than 1d will be permanently deleted.",)
     assert plan.undo == (
+        "this can permanently delete records: "
         "ktui config set --topic orders --topic payments retention.ms=1000; "
         "ktui config delete --topic refunds retention.ms"
     )

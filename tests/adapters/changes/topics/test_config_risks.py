@@ -26,6 +26,7 @@ TIERED = "remote.storage.enable"
     [
         (TOPIC, TIERED, "true", "FALSE", " True"),
         (TOPIC, "retention.bytes", "-1", "5000", "-1"),
+        (TOPIC, "retention.bytes", "-2", "5000", "-3"),
         (TOPIC, "segment.bytes", "2000000", "1048576", "3000000"),
         (TOPIC, "segment.jitter.ms", "5", "6", "0"),
         (TOPIC, "min.compaction.lag.ms", "1000", "0", "2000"),
@@ -89,3 +90,27 @@ async def test_deleting_the_index_of_tiered_storage_needs_the_override(
             await operator.apply(plan, typed=plan.confirmation.expected)
     await operator.apply(await operator.plan(DeleteTopic(index, ignores_tiered_storage=True)), typed=index)
     assert admin.topics.keys() == {"orders", "others"}
+
+
+@pytest.mark.parametrize("is_tiered", [True, False])
+async def test_a_size_limit_on_a_broker_names_the_index_of_tiered_storage(
+    admin: FakeAdmin, operator_of: Make, is_tiered: bool
+) -> None:
+    configs = {"remote.log.storage.system.enable": str(is_tiered).lower(), "log.retention.bytes": "-1"}
+    LittleCluster(admin, brokers={"1": configs})
+    plan = await operator_of().plan(AlterConfig(BROKER, {"log.retention.bytes": "5000"}))
+    assert any("__remote_log_metadata" in warning for warning in plan.warnings) == is_tiered
+
+
+@pytest.mark.parametrize("topics", [["orders"], ["others", "orders"]])
+@pytest.mark.parametrize(
+    ("key", "old", "new", "deletes"),
+    [("retention.ms", "5", "6", True), ("retention.ms", "5", "4", False), (TIERED, "false", "true", True)],
+)
+async def test_an_undo_says_whether_it_can_delete_records(
+    admin: FakeAdmin, operator_of: Make, topics: list[str], key: str, old: str, new: str, deletes: bool
+) -> None:
+    with_orders(admin)
+    LittleCluster(admin, topics={"orders": {key: old}, "others": {key: new}})
+    plan = await operator_of().plan(build_config_change([*map(ConfigOwner.topic, topics)], {key: new}))
+    assert ("delete records" in plan.undo) == deletes
