@@ -53,7 +53,7 @@ SHARDS: Final = {
     "watch": integration("watch_*"),
     "sandbox": integration("first_run manners sandbox* twelve_jobs"),
     "upgrade": integration("upgrade*"),
-    "review": integration("config_risks data_loss topic_review"),
+    "review": integration("config_risks data_loss topic_review undo_advice"),
     "versions": integration("versions"),
     "compatible": integration("kfake"),
     "soak": integration("busy_cluster record_long"),

@@ -11,6 +11,7 @@ from ktui.adapters.changes.connectors.connector_operation import (
     CONFIRM_BY_NAME,
     ConnectorChange,
     ConnectorOperation,
+    connector_undo_command,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
@@ -65,9 +66,9 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
 
     def undo(self, change: C, target: ConnectionConfig) -> str:
         """Return the plan's text on how to restore the previous offsets."""
-        del target
         if not change.before:
-            return "run `ktui connector reset-offsets` (the connector currently has no offsets)."
+            command = connector_undo_command("reset-offsets", change, target)
+            return f"run `{command}` (the connector currently has no offsets)."
         return (
             "restore the previous offsets: "
             f"{', '.join(f'{entry.partition_text}={entry.offset_text}' for entry in change.before)}."
