@@ -28,6 +28,7 @@ from ktui.adapters.cluster.health import (
 )
 from ktui.adapters.cluster.partitions import Column, Partition, column, count_partitions
 from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -95,6 +96,11 @@ class Topic:
                 health = compute_health(self.table, settings.min_isr, len(self.moving), settings.is_strict)
             object.__setattr__(self, "_health", health)
         return health
+
+    @property
+    def belongs_to_kafka(self) -> bool:
+        """Return whether the topic is internal, or is the index of tiered storage, which brokers do not flag."""
+        return self.is_internal or self.name == REMOTE_METADATA_TOPIC
 
     def class_of(self, partition: Partition) -> PartitionClass:
         """Return the health class of one of this topic's partitions."""

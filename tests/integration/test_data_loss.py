@@ -159,14 +159,22 @@ def test_only_turning_tiered_storage_off_deletes_the_remote_records(real: Real, 
 
 @pytest.mark.usefixtures("tiered")
 def test_the_index_of_tiered_storage_is_guarded(real: Real) -> None:
-    assert "tiered storage" in real.refused(3, "topic", "delete", INDEX, "--confirm", INDEX)
+    refused = (
+        f"topic delete {INDEX} --confirm {INDEX}",
+        f"topic delete-records {INDEX} --before-offset 1 --confirm {INDEX}",
+        f"topic alter {INDEX} --partitions 2",
+        f"produce {INDEX}",
+    )
+    for change in refused:
+        assert "tiered storage" in real.refused(3, *change.split(), "--timeout", "60"), change
+    assert (real.bounds(INDEX)[0], len(real.client.topic(INDEX))) == (0, 1)
     assert real.bounds(INDEX)[1] > 0
+    assert "retention.bytes" not in real.client.settings(INDEX)
+    assert INDEX in notes(real, "config", "set", "--broker-defaults", "log.retention.bytes=1000", "--dry-run")
     assert INDEX not in real.done("topic", "list", "--exclude-internal")
     for change in (
         f"config set --topic {INDEX} retention.ms=1h",
-        f"topic alter {INDEX} --partitions 2",
-        f"topic delete-records {INDEX} --before-offset 1",
-        f"topic delete {INDEX} --ignore-tiered-storage",
+        *(f"{command} --ignore-tiered-storage" for command in refused),
     ):
         warnings = notes(real, *change.split(), "--dry-run")
         assert ("every tiered topic" in warnings, "blocked" in warnings) == (True, False), change
@@ -258,12 +266,21 @@ def test_the_fix_for_large_segments_keeps_what_retention_bytes_allows(real: Real
     assert start_after_retention(real, topic) == 170
 
 
-@pytest.mark.parametrize("kind", ["never-written", "idle"])
+@pytest.mark.parametrize("kind", ["never-written", "idle", "emptied"])
 def test_the_fix_for_an_unused_topic_deletes_only_that_topic(real: Real, topic: str, kind: str) -> None:
     writer = Writer(real)
-    writer.topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, [40 * DAY_S] if kind == "idle" else [])
+    ages_s = {"idle": [40 * DAY_S], "emptied": [400 * DAY_S]}.get(kind, [])
+    writer.topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, ages_s)
+    if kind == "emptied":
+        assert start_after_retention(real, topic) == 1
     writer.topic(f"{topic}-2", ages_s=[0])
     others = real.client.look().topics - {topic}
     follow(real, review(real, topic, kind), "--confirm", topic)
     assert real.client.look().topics == others
     assert real.bounds(f"{topic}-2") == (0, 1)
+
+
+def test_a_topic_that_a_short_retention_emptied_gets_no_command(real: Real, topic: str) -> None:
+    Writer(real).topic(topic, {"retention.ms": "1000"}, [0])
+    assert start_after_retention(real, topic) == 1
+    assert review(real, topic, "emptied")["command"] is None

@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, LossBasis, OfflinePartition
 from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
 from ktui.adapters.cluster.topic_names import is_internal_name
 
 _MAX_PLAN_PARTITIONS: Final = 100
@@ -67,6 +68,7 @@ def plan_warnings(
     electable = [forecast for forecast in forecasts if forecast.leader is not None]
     yield f"This is a last resort. {recovery_advice([forecast.partition for forecast in forecasts])}"
     yield f"Records that a new leader lacks are lost permanently. {total_loss(electable)}"
+    yield from remote_metadata_warnings(topic)
     if is_internal_name(topic):
         yield f"{topic} holds Kafka's own state. Committed offsets or transactions may revert to an earlier state."
     yield from _limited([text for forecast in electable for text in _candidate_warnings(topic, forecast)])

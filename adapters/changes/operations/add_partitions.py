@@ -6,10 +6,10 @@ This cannot be undone, and it changes which partition many keys map to.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
-    PROMPTED_YES,
     YES,
     Change,
     ChangeSubject,
@@ -24,7 +24,11 @@ from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
-from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
+from ktui.adapters.changes.topics.remote_metadata import (
+    OVERRIDE,
+    remote_metadata_refusals,
+    remote_metadata_warnings,
+)
 from ktui.adapters.changes.waiting import wait_for_creation
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -53,6 +57,8 @@ class AddPartitions(Change):
     """The brokers of each new partition, preferred leader first, or None to let the cluster choose."""
     topic_id: bytes | None = None
     """The ID of the topic that the plan was made for."""
+    ignores_tiered_storage: bool = False
+    """Whether the topic may be the index of tiered storage."""
 
 
 class AddPartitionsOperation(Operation[AddPartitions]):
@@ -73,6 +79,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
               "Broker IDs for each new partition, e.g. 1:2,2:3.", option="--replica-assignment",
               metavar="ID:ID,ID:ID", read=parse_assignment_field,
               hint="brokers per new partition, e.g. 1:2,2:3; empty: automatic"),
+        OVERRIDE,
     )  # fmt: skip
     can_be_tried = True
     done = "changed"
@@ -100,10 +107,11 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         return ChangeSubject.topics(change.topic)
 
     def confirmation(self, change: AddPartitions) -> Confirmation:
-        return PROMPTED_YES if remote_metadata_warnings(change.topic) else YES
+        return YES
 
     def command_args(self, change: AddPartitions) -> tuple[str, ...]:
-        return ("topic", "alter", Positional(change.topic), *_partition_args(change))
+        override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
+        return ("topic", "alter", Positional(change.topic), *_partition_args(change), *override)
 
     def kafka_command_args(self, change: AddPartitions) -> tuple[str, ...]:
         return ("kafka-topics.sh", "--alter", "--topic", change.topic, *_partition_args(change))
@@ -131,12 +139,13 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         factors = {len(partition.replicas) for partition in topic.partitions}
         factor = factors.pop() if len(factors) == 1 else None
         return PlanDraft(
-            AddPartitions(change.topic, change.count, change.assignment, topic.id),
+            replace(change, topic_id=topic.id),
             request=f"CreatePartitions: {change.topic}, from {current:,} to {format_count(change.count, 'partition')}",
             undo="not possible. Partitions cannot be removed.",
             facts=(f"partitions   {current:,} → {change.count:,}",),
             warnings=(*remote_metadata_warnings(topic.name), _KEY_MAPPING_WARNING),
             impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
+            refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
         )
 
     def parameters(self, plan: ChangePlan, change: AddPartitions) -> Mapping[str, object]:

@@ -24,7 +24,11 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_t
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
-from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
+from ktui.adapters.changes.topics.remote_metadata import (
+    OVERRIDE,
+    remote_metadata_refusals,
+    remote_metadata_warnings,
+)
 from ktui.adapters.client.client import all_values, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -67,6 +71,8 @@ class DeleteRecords(Change):
     topic_id: bytes | None = None
     zone: tzinfo | None = UTC
     """The time zone in which the cutoff time is displayed, or None for the local time zone."""
+    ignores_tiered_storage: bool = False
+    """Whether the topic may be the index of tiered storage."""
 
     @property
     def time_text(self) -> str:
@@ -101,15 +107,19 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         Field("partitions", "Partitions",
               "Delete only from this partition (repeatable).", option="--partition", metavar="P",
               read=parse_whole_number, is_many=True, hint="e.g. 0,3; empty: all partitions"),
+        OVERRIDE,
     )  # fmt: skip
     typed_again = ("NAME", "Confirm without a prompt by repeating the topic name.")
     done = "changed"
 
     def build_change(self, values: Values) -> DeleteRecords:
         (kind, until), partitions = values["until"], values["partitions"] or None
+        change = DeleteRecords(
+            values["topic"], partitions=partitions, ignores_tiered_storage=bool(values.get(OVERRIDE.name))
+        )
         if kind == "offset":
-            return DeleteRecords(values["topic"], until, partitions=partitions)
-        return DeleteRecords(values["topic"], time_ms=until.ms, partitions=partitions, zone=until.zone)
+            return replace(change, offset=until)
+        return replace(change, time_ms=until.ms, zone=until.zone)
 
     def check(self, change: DeleteRecords) -> None:
         """Raise ConfigError unless there is exactly one cutoff: a non-negative offset or a time."""
@@ -129,12 +139,14 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         if change.offset is None:
             until = ("--before", iso_utc(change.time_ms or 0))
         chosen = (word for index in change.partitions or () for word in ("--partition", str(index)))
+        override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
         return (
             "topic",
             "delete-records",
             Positional(change.topic),
             *until,
             *chosen,
+            *override,
             "--confirm",
             change.topic,
         )
@@ -170,6 +182,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             facts=tuple(_plan_lines(bounds)),
             warnings=(*remote_metadata_warnings(topic.name), *_plan_warnings(change, bounds)),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
+            refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteRecords) -> Mapping[str, object]:

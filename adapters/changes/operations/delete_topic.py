@@ -30,7 +30,11 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.adapters.changes.topics.last_write import fetch_last_write
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges, total_offset_span
-from ktui.adapters.changes.topics.remote_metadata import remote_metadata_refusals, remote_metadata_warnings
+from ktui.adapters.changes.topics.remote_metadata import (
+    OVERRIDE,
+    remote_metadata_refusals,
+    remote_metadata_warnings,
+)
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
 from ktui.adapters.changes.waiting import DeletionStatus, wait_for_deletion
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -66,7 +70,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return Confirmation.name(change.name)
 
     def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
-        override = ("--ignore-tiered-storage",) if change.ignores_tiered_storage else ()
+        override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
         return ("topic", "delete", Positional(change.name), *override, "--confirm", change.name)
 
     def kafka_command_args(self, change: DeleteTopic) -> tuple[str, ...]:
@@ -116,7 +120,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
                 offsets=offsets,
             ),
             definitions=(definition,),
-            refusals=() if change.ignores_tiered_storage else remote_metadata_refusals(topic.name),
+            refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
         )
 
     def parameters(self, plan: ChangePlan, change: DeleteTopic) -> Mapping[str, object]:

@@ -22,6 +22,11 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
 from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.changes.topics.remote_metadata import (
+    OVERRIDE,
+    remote_metadata_refusals,
+    remote_metadata_warnings,
+)
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -169,6 +174,8 @@ class Produce(Change):
     """The topic's configs when the plan was made. Empty if they could not be read."""
     placement: KeyPlacement | None = field(compare=False, default=None)
     """The partitions of the topic's keys, if planning sampled them."""
+    ignores_tiered_storage: bool = False
+    """Whether the topic may be the index of tiered storage."""
 
 
 class ProduceOperation(Operation[Produce]):
@@ -188,6 +195,7 @@ class ProduceOperation(Operation[Produce]):
         HEADERS,
         PARTITION,
         *_INPUT_FIELDS,
+        OVERRIDE,
     )
 
     def subject(self, change: Produce) -> ChangeSubject:
@@ -195,7 +203,8 @@ class ProduceOperation(Operation[Produce]):
 
     def command_args(self, change: Produce) -> tuple[str, ...]:
         option = () if change.partitioner is None else ("--partitioner", change.partitioner)
-        return ("produce", Positional(change.topic), *option)
+        override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
+        return ("produce", Positional(change.topic), *option, *override)
 
     def kafka_command_args(self, change: Produce) -> tuple[str, ...]:
         return ("kafka-console-producer.sh", "--topic", change.topic)
@@ -220,8 +229,13 @@ class ProduceOperation(Operation[Produce]):
             undo="not possible. Produced records cannot be withdrawn.",
             receiver="the partition leaders",
             facts=() if partitioner is None else (f"partitioner   {partitioner}",),
-            warnings=(warning, *key_warnings) if leaderless else key_warnings,
+            warnings=(
+                *remote_metadata_warnings(topic.name),
+                *([warning] if leaderless else []),
+                *key_warnings,
+            ),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
+            refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
         )
 
     def parameters(self, plan: ChangePlan, change: Produce) -> Mapping[str, object]:

@@ -36,6 +36,9 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topics.remote_metadata import (
+    remote_metadata_warnings,
+)
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
@@ -231,6 +234,7 @@ class SendBackOperation(Operation[SendBack]):
                 *plan_text.retry_topic_hints(choice, context.snapshot.topics),
             ),
             warnings=(
+                *(text for topic in readers for text in remote_metadata_warnings(topic)),
                 *plan_text.plan_warnings(change, choice, readers),
                 *faults,
                 *_missing_cause_warnings(change, choice),

@@ -38,7 +38,7 @@ def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
         values.pop, ("topic", "largest_record", "schema_registry", "message", "names_in_headers")
     )
     subjects = values.pop("key_subject"), values.pop("value_subject")
-    partitioner = values.pop("partitioner")
+    partitioner, ignores_tiered_storage = values.pop("partitioner"), values.pop("ignores_tiered_storage")
     if partitioner is not None and (values["partition"] is not None or values["keep_partition"]):
         raise ConfigError("--partitioner cannot be used with --partition or --keep-partition")
     lines = build_line_parser(**values)
@@ -56,6 +56,7 @@ def handle_produce(target: ConnectionConfig, given: dict[str, Any]) -> None:
             as_json=values["as_json"],
             by=registry,
             partitioner=partitioner,
+            ignores_tiered_storage=ignores_tiered_storage,
         )
     )
 

@@ -127,6 +127,7 @@ async def produce_lines(
     as_json: bool,
     by: RegistryOptions | None = None,
     partitioner: str | None = None,
+    ignores_tiered_storage: bool = False,
 ) -> int:
     """Produce the lines from standard input, print where they were written and return the exit code.
 
@@ -145,6 +146,7 @@ async def produce_lines(
             largest_record=largest_record,
             partitioner=partitioner,
             partitions_by_key=_partitions_by_key(lines),
+            ignores_tiered_storage=ignores_tiered_storage,
         )
         if isinstance(lines, JsonLineParser):
             change = replace(change, warn=lines.warn)

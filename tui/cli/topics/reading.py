@@ -11,7 +11,6 @@ from typing import Final
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
-from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
@@ -65,7 +64,7 @@ class TopicListOptions:
     def wants(self, problem: ClassifiedPartition) -> bool:
         """Return whether an unhealthy partition matches the selected filters."""
         topic, row, partition_class = problem
-        if self.exclude_internal and _is_internal(topic):
+        if self.exclude_internal and topic.belongs_to_kafka:
             return False
         return (
             (self.under_replicated and len(row.isr) < len(row.replicas))
@@ -96,7 +95,9 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
     if question.is_about_partitions:
         _print_partitions(snapshot, question)
         return ExitCode.NO_CONNECTION if snapshot.is_partial else ExitCode.DONE  # The list may be incomplete.
-    topics = [topic for topic in snapshot.topics if not (question.exclude_internal and _is_internal(topic))]
+    topics = [
+        topic for topic in snapshot.topics if not (question.exclude_internal and topic.belongs_to_kafka)
+    ]
     if question.as_json:
         print_json(list_document(snapshot, topics, rates))
         return ExitCode.DONE
@@ -200,7 +201,3 @@ def _print_descriptions(
             print_lines((f"  contains {description} (see {safe(command)})",))
         faults += details.faults
     print_read_failures(faults)
-
-
-def _is_internal(topic: Topic) -> bool:
-    return topic.is_internal or topic.name == REMOTE_METADATA_TOPIC

@@ -90,7 +90,7 @@ def describe_lines(
     """Yield a topic's summary line, partition table and config overrides."""
     size_text = size_with_unit(snapshot.sizes.by_topic.get(topic.name))
     is_tiered = any((one.name, one.value) == ("remote.storage.enable", "true") for one in details.overrides)
-    internal = "  internal" if topic.is_internal else ""
+    internal = "  internal" if topic.belongs_to_kafka else ""
     yield (
         f"{safe(topic.name)}  id {topic_id(topic.id)}{internal}  {counted(topic.partition_count, 'partition')}"
         f"  RF {number(topic.replication_factor)}  min ISR {number(topic.settings.min_isr)}"

@@ -65,4 +65,4 @@ class OverviewFacts:
 def is_internal(topics: TopicMap, name: str) -> bool:
     """Return whether the named topic exists and is one of Kafka's internal topics."""
     topic = topics.get(name)
-    return topic is not None and topic.is_internal
+    return topic is not None and topic.belongs_to_kafka

@@ -36,7 +36,7 @@ NO_RATES: Final = RateRenderer()
 def title(topic: Topic, snapshot: ClusterSnapshot) -> Line:
     """Format a topic's name and ID, and whether it is internal or being deleted."""
     runs = [TextRun(safe(topic.name), Tone.TITLE)]
-    if topic.is_internal:
+    if topic.belongs_to_kafka:
         runs.append(TextRun("  internal", Tone.MUTED))
     if topic.is_deleting:
         runs.append(TextRun(f"  {describe_deletion(topic, snapshot)}", Tone.WARN))

@@ -120,7 +120,7 @@ class ConsumerIndex:
         """
         consumers = self.for_topic(topic.name)
         if not consumers:
-            placeholder = "" if topic.is_internal else NO_GROUP if self.is_complete else UNKNOWN
+            placeholder = "" if topic.belongs_to_kafka else NO_GROUP if self.is_complete else UNKNOWN
             return TextRun(placeholder, Tone.MUTED, value=() if self.is_complete else None)
         runs: list[TextRun] = []
         for consumer in consumers[:MAX_NAMES]:

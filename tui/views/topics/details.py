@@ -146,7 +146,7 @@ def _consumer_lines(topic: Topic, context: TopicDetailContext, width: int, heigh
     """Return a table of the topic's consumers with their lag on it, worst first."""
     consumers = context.readers.for_topic(topic.name)
     if not consumers:
-        if topic.is_internal:
+        if topic.belongs_to_kafka:
             return ()
         message = "No consumer groups." if context.readers.is_complete else "Consumer groups unknown."
         return ((TextRun(f"   {message}", Tone.MUTED),),)

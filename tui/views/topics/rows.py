@@ -294,7 +294,7 @@ def deleted_topic_row(name: str) -> Row:
 
 def _name_suffixes(topic: Topic, context: TopicRowContext) -> Iterable[TextRun]:
     """Yield the labels that follow a topic's name: `internal`, and the reason why its deletion is blocked."""
-    if topic.is_internal:
+    if topic.belongs_to_kafka:
         yield TextRun(" internal", Tone.MUTED, is_spare=True)
     deletion = context.deletions.get(topic.name, BEING_DELETED)
     if topic.is_deleting and deletion != BEING_DELETED:
@@ -358,7 +358,7 @@ def is_listed(topic: Topic) -> bool:
 
     Internal topics are listed only while they reject writes, because groups then cannot commit.
     """
-    return not topic.is_internal or _is_unwritable(topic)
+    return not topic.belongs_to_kafka or _is_unwritable(topic)
 
 
 def _is_unwritable(topic: Topic) -> bool:
@@ -371,7 +371,7 @@ def _busiest_first_key(topic: Topic, current_rates: RatesSnapshot) -> int:
 
     Unwritable topics go to the very top. Their rate would put them last, but users look for them first.
     """
-    order = 2 * rates.rate_sort_key(current_rates, topic.name) + topic.is_internal
+    order = 2 * rates.rate_sort_key(current_rates, topic.name) + topic.belongs_to_kafka
     return order - (_UNWRITABLE_PRIORITY if _is_unwritable(topic) else 0)
 
 

@@ -162,7 +162,7 @@ class TopicsView(DetailedTableView):
         """
         topic = self.state.snapshot.topics.get(self.current_topic() or "")
         is_shown = self.detail_panel.display and self.state.player is None
-        is_read = is_shown and topic is not None and not (topic.is_internal or topic.health.troubled)
+        is_read = is_shown and topic is not None and not (topic.belongs_to_kafka or topic.health.troubled)
         self._newest.choose(topic if is_read else None)
         return is_read
 

@@ -1,0 +1,43 @@
+"""The index of tiered storage is guarded, although brokers do not report it as internal."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import GuardError
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.tui.views.topics.rows import is_listed
+from tests.adapters.changes.audit_lines import Make
+from tests.adapters.changes.examples import Given
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_cluster import LittleCluster
+
+INDEX = "__remote_log_metadata"
+
+
+@pytest.mark.parametrize(
+    "change", [AddPartitions(INDEX, 2), DeleteRecords(INDEX, 5), Produce(INDEX, Given(NewRecord(b"v")))]
+)
+async def test_a_change_needs_the_override(
+    admin: FakeAdmin, operator_of: Make, change: AddPartitions | DeleteRecords | Produce
+) -> None:
+    admin.put(INDEX, ((1,),))
+    LittleCluster(admin)
+    operator = operator_of()
+    plan = await operator.plan(change)
+    with pytest.raises(GuardError, match="--ignore-tiered-storage"):
+        await operator.apply(plan, typed=plan.confirmation.expected)
+    plan = await operator.plan(replace(change, ignores_tiered_storage=True))
+    assert "--ignore-tiered-storage" in plan.command
+    assert "every tiered topic" in plan.warnings[0]
+    assert (await operator.apply(plan, typed=plan.confirmation.expected)).is_done
+
+
+def test_the_console_hides_it_with_the_internal_topics() -> None:
+    assert [is_listed(Topic(name, None, False, b"")) for name in (INDEX, "__other")] == [False, True]
