@@ -66,6 +66,8 @@ class AuthFailureStore:
         self._file = file
         self._failures = memory.read(file, _failures_from_json)
         self._is_counted_ahead = False
+        self._was_suspended = False
+        """Whether automatic retries had ended before the user requested one. A restart must not resume them."""
 
     def failures_for(self, login: Secret) -> AuthFailures | None:
         """Return the failures recorded for these credentials, or None if there were none since they last succeeded."""
@@ -88,7 +90,8 @@ class AuthFailureStore:
         Otherwise, a watcher that is killed before the response arrives would not count the attempt.
         """
         if (failures := self.failures_for(login)) is not None:
-            presumed = replace(failures, count=failures.count + 1, next_at=now + _backoff_s(failures.count))
+            next_at = inf if self._was_suspended else now + _backoff_s(failures.count)
+            presumed = replace(failures, count=failures.count + 1, next_at=next_at)
             self._store.write(self._file, _failures_to_json(presumed))
             self._is_counted_ahead = True
 
@@ -104,11 +107,12 @@ class AuthFailureStore:
 
     def retry_now(self) -> None:
         """Allow one more authentication attempt immediately."""
+        self._was_suspended |= self._failures is not None and isinf(self._failures.next_at)
         self._failures = self._failures and replace(self._failures, next_at=0.0)
 
     def _save(self, failures: AuthFailures | None) -> None:
         """Replace the recorded failures, in memory and on disk."""
-        self._failures, self._is_counted_ahead = failures, False
+        self._failures, self._is_counted_ahead, self._was_suspended = failures, False, False
         self._store.write(self._file, failures and _failures_to_json(failures))
 
 

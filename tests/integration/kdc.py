@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -13,9 +14,10 @@ from typing import Final, Self
 
 REALM: Final = "KTUI.TEST"
 PROGRAMS: Final = ("krb5kdc", "kdb5_util", "kadmin.local", "kinit")
+MAX_FAILURES: Final = 3
 WITHIN_S: Final = 20.0
 _CLIENTS: Final = """[logging]
-  kdc = STDERR
+  kdc = FILE:{folder}/kdc.log
 [libdefaults]
   default_realm = {realm}
   dns_canonicalize_hostname = false
@@ -66,6 +68,7 @@ class Centre:
 
     def __enter__(self) -> Self:
         self.run("kdb5_util", "create", "-s", "-r", REALM, "-P", "master")
+        self.kadmin(f"addpol -maxfailure {MAX_FAILURES} lockout")
         self._process = subprocess.Popen(["krb5kdc", "-n"], env=self.env)
         return self
 
@@ -74,12 +77,24 @@ class Centre:
             self._process.terminate()
             self._process.wait(WITHIN_S)
 
-    def keytab_of(self, principal: str) -> Path:
-        """Make the principal; a file that stands for its password."""
+    def keytab_of(self, principal: str, lifetime_s: int = 3_600) -> Path:
+        """Create a principal that is locked after `MAX_FAILURES` failures, and return its keytab."""
         keytab = self.folder / f"{principal.replace('/', '-')}.keytab"
-        self.run("kadmin.local", "-q", f"addprinc -randkey {principal}")
-        self.run("kadmin.local", "-q", f"ktadd -k {keytab} {principal}")
+        self.kadmin(f"addprinc -randkey +requires_preauth -policy lockout -maxlife {lifetime_s}s {principal}")
+        return self.rotate_key(principal, keytab)
+
+    def rotate_key(self, principal: str, keytab: Path) -> Path:
+        """Give the principal a new key, which invalidates its other keytabs."""
+        self.kadmin(f"ktadd -k {keytab} {principal}")
         return keytab
+
+    def logins(self, principal: str, outcome: str) -> int:
+        """Count the principal's ticket requests in the KDC's log with an outcome such as ISSUE or PREAUTH_FAILED."""
+        log = (self.folder / "kdc.log").read_text()
+        return len(re.findall(rf"AS_REQ .* {outcome}:.* {principal}@{REALM} for", log))
+
+    def kadmin(self, command: str) -> None:
+        self.run("kadmin.local", *command.split())
 
     def get_ticket(self, principal: str, keytab: Path) -> None:
         """As a person does it; waits until the centre serves."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import signal
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
@@ -13,8 +15,18 @@ from ktui.adapters.sandbox.listeners import ADMIN
 from ktui.adapters.sandbox.spec import HOST, SandboxMode
 from tests.integration import kdc
 from tests.integration.kdc import REALM, Centre
+from tests.integration.rotation import (
+    is_retry_suspended,
+    wait_for_output,
+    wait_until_blind,
+    wait_until_up,
+    watch_profiles,
+)
 from tests.integration.secured import Secured
 from tests.integration.test_security_matrix import does_it_all
+from tests.support.clients.independent import wait_until
+from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [
     pytest.mark.integration,
@@ -24,6 +36,8 @@ pytestmark = [
 ]
 MODULE: Final = "com.sun.security.auth.module.Krb5LoginModule required"
 SERVICE: Final = f"kafka/{HOST}"
+TICKET_S: Final = 15
+FAILED: Final = "PREAUTH_FAILED"
 
 
 @pytest.fixture(scope="module")
@@ -43,6 +57,8 @@ def kerberized(centre: Centre, tmp_path_factory: pytest.TempPathFactory) -> Iter
         "sasl.kerberos.service.name": "kafka",
         f"{own}.sasl.enabled.mechanisms": "PLAIN,GSSAPI",
         f"{own}.gssapi.sasl.jaas.config": login,
+        f"{own}.gssapi.connections.max.reauth.ms": "5000",
+        "allow.everyone.if.no.acl.found": "true",
     }
     names = ("KRB5_CONFIG", "KRB5CCNAME")
     env = {name: centre.env[name] for name in names}
@@ -56,6 +72,8 @@ def kerberized(centre: Centre, tmp_path_factory: pytest.TempPathFactory) -> Iter
     with pytest.MonkeyPatch.context() as patch:
         realm = f"-Djava.security.krb5.conf={centre.config}"
         patch.setattr(launch, "SMALL_JVM", (*launch.SMALL_JVM, realm))
+        for name, value in env.items():
+            patch.setenv(name, value)
         try:
             made.sandbox.up()
             yield made
@@ -79,7 +97,103 @@ def test_with_a_key_table_and_with_tickets(centre: Centre, kerberized: Secured) 
     by_tickets = config(kerberized, "useTicketCache=true", "tickets")
     said = kerberized.refused(2, "SASL", by_tickets, "status")
     assert "cannot get a Kerberos ticket" in said
+    assert said.endswith("run kinit")
     options = f'useKeyTab=true keyTab="{keytab}" principal="{ADMIN}@{REALM}"'
     does_it_all(kerberized, "SASL", config(kerberized, options, "table"), "by-key-table")
     centre.get_ticket(ADMIN, keytab)
     does_it_all(kerberized, "SASL", by_tickets, "by-tickets")
+
+
+def keytab_config(secured: Secured, keytab: Path, principal: str, flag: str = "true") -> Path:
+    return config(secured, f'useKeyTab={flag} keyTab="{keytab}" principal="{principal}@{REALM}"', principal)
+
+
+def test_errors_say_what_to_fix(centre: Centre, kerberized: Secured, tmp_path: Path) -> None:
+    def error(client: Path) -> str:
+        return kerberized.refused(2, "SASL", client, "topic", "list")
+
+    keytab, missing = centre.keytab_of("advised"), tmp_path / "missing.keytab"
+    assert f"{missing}: No such file" in error(keytab_config(kerberized, missing, "advised"))
+    assert f"{keytab} has no key for other@" in error(keytab_config(kerberized, keytab, "other"))
+    client = keytab_config(kerberized, keytab, "advised", "True")
+    kerberized.done("SASL", client, "topic", "list")
+    client.write_text(client.read_text().replace("service.name=kafka", "service.name=unknown"))
+    assert "host name in the broker's principal" in error(client)
+
+
+def test_two_principals_renew_their_tickets_in_one_process(
+    centre: Centre, kerberized: Secured, tmp_path: Path
+) -> None:
+    profiles = {
+        name: keytab_config(kerberized, centre.keytab_of(name, TICKET_S), name) for name in ("eu", "us")
+    }
+    with watch_profiles(tmp_path, kerberized.at("SASL"), profiles) as watch:
+        wait_until(
+            lambda: all(centre.logins(name, "ISSUE") > 1 for name in profiles), SERVER_PATIENCE_S, "renewals"
+        )
+        wait_until_up(watch, *profiles)
+
+
+def test_a_rotated_key_costs_one_failure_and_the_new_keytab_is_used(
+    centre: Centre, kerberized: Secured, tmp_path: Path
+) -> None:
+    keytab = centre.keytab_of("ops", TICKET_S)
+    profiles = dict.fromkeys(("eu", "us"), keytab_config(kerberized, keytab, "ops"))
+    with watch_profiles(tmp_path, kerberized.at("SASL"), profiles) as watch:
+        wait_until_up(watch, *profiles)
+        rotated = centre.rotate_key("ops", tmp_path / "new.keytab")
+        wait_until_blind(watch, *profiles)
+        assert centre.logins("ops", FAILED) == 1
+        wait_for_output(watch, f"Preauthentication failed (keytab {keytab})")
+        rotated.replace(keytab)
+        wait_until_up(watch, *profiles)
+    assert centre.logins("ops", FAILED) == 1
+
+
+def test_a_rejected_keytab_is_retried_on_request_but_not_by_a_restart(
+    centre: Centre, kerberized: Secured, tmp_path: Path
+) -> None:
+    keytab = centre.keytab_of("stale")
+    rotated = centre.rotate_key("stale", tmp_path / "new.keytab")
+    with watch_profiles(
+        tmp_path, kerberized.at("SASL"), {"eu": keytab_config(kerberized, keytab, "stale")}
+    ) as watch:
+        wait_until(lambda: is_retry_suspended(watch), SERVER_PATIENCE_S, "the rejection")
+        assert centre.logins("stale", FAILED) == 1
+        os.kill(watch.pid, signal.SIGUSR1)
+        wait_until(lambda: centre.logins("stale", FAILED) > 1, SERVER_PATIENCE_S, "the retry")
+        watch.end(signal.SIGKILL)
+        (tmp_path / "printed").unlink()
+        watch.start()
+        wait_for_output(watch, "retry when the credentials change")
+        rotated.replace(keytab)
+        wait_until_up(watch, "eu")
+    assert centre.logins("stale", FAILED) == 2
+
+
+def test_the_console_asks_for_kinit_when_the_ticket_expires(
+    centre: Centre, kerberized: Secured, tmp_path: Path
+) -> None:
+    keytab, cache = centre.keytab_of("alice"), f"FILE:{tmp_path / 'tickets'}"
+    client = config(kerberized, f'useTicketCache=true ticketCache="{cache}"', "alice")
+
+    def kinit(lifetime: str) -> None:
+        centre.run("kinit", "-k", "-t", str(keytab), "-c", cache, "-l", lifetime, "alice")
+
+    kinit("1h")
+    kerberized.done(
+        "SASL", client, "topic", "create", "orders", "--partitions", "2", "--replication-factor", "1"
+    )
+    with Terminal(ktui(*kerberized.words("SASL", client)), env=kerberized.env) as console:
+        console.wait_for("1/1 brokers")
+        console.wait_for("orders")
+        kinit("5s")
+        console.wait_for("Next: run kinit")
+        console.wait_for("Controller  ktui cannot")
+        screen = console.screen()
+        assert [
+            word for word in ("offline", "missing", "elect", "no quorum", "start ") if word in screen
+        ] == [], screen
+        kinit("1h")
+        console.wait_for("1/1 brokers")
+        console.wait_gone("kinit")
