@@ -99,7 +99,7 @@ def _load_credentials(login: KerberosLogin) -> Any:
     return _acquire(login.principal, store)
 
 
-def _acquire(principal: str | None, store: dict[str, str]) -> Any:
+def _acquire(principal: str | None, store: dict[Any, Any]) -> Any:
     """Return the GSSAPI credentials of a principal, or of the store's default principal."""
     import gssapi
 
@@ -118,11 +118,11 @@ def _tickets(keytab: str, principal: str | None) -> KeytabTickets:
 
 def _kinit(keytab: str, principal: str | None, cache: str) -> float:
     """Get a ticket into an empty cache, and return its lifetime in seconds. Raises TokenError."""
-    import gssapi
+    from gssapi.raw.misc import GSSError
 
     try:
         return float(_acquire(principal, {"client_keytab": f"FILE:{keytab}", "ccache": cache}).lifetime)
-    except gssapi.exceptions.GSSError as error:
+    except GSSError as error:
         if error.min_code - _ERROR_TABLE_BASE == _CACHE_NOT_FOUND:
             reason = f"the keytab {keytab} has no key for {principal or 'any principal'}"
             raise TokenError(reason, kind=FailureKind.KEYTAB) from None
