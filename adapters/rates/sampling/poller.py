@@ -222,7 +222,8 @@ class RatesPoller(Poller):
             """Return how old a topic's samples may be while it waits for its turn."""
             return 0.0 if self.hot.is_sampled_every_tick(track) else period_s + tick_s
 
-        is_complete = not snapshot.sees_no_topic and (self.knows_what_moves or self.hot.is_small)
+        is_blind = snapshot.sees_no_topic or snapshot.authentication_fault is not None
+        is_complete = not is_blind and (self.knows_what_moves or self.hot.is_small)
         brokers = {
             broker.id: is_complete and self._is_responding(broker.id, broker.state)
             for broker in snapshot.brokers
