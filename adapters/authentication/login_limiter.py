@@ -73,6 +73,11 @@ class ClusterLoginLimiter:
         return bool(self._accepted_by)
 
     @property
+    def last_rejection(self) -> AuthenticationError | None:
+        """Return the newest rejection, or None if the credentials were accepted since."""
+        return next(reversed(self._refusals.values()), None) if self.is_in_doubt else None
+
+    @property
     def wait_s(self) -> float:
         """Return the seconds left in the cluster-wide backoff, or 0 if there is none."""
         return 0.0 if self._is_isolated_rejection else self._cluster_backoff.wait_s

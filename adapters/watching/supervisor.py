@@ -207,9 +207,8 @@ class ClusterSupervisor:
         """
         wait_s, error = cluster.login_wait_s(), cluster.poll.last_error()
         if wait_s > before_s:
-            self._auth_failures.record_failure(
-                _cluster_credentials(cluster), str(error or "authentication failed"), wait_s, time.time()
-            )
+            reason = str(error or cluster.pool.login_rejection or "authentication failed")
+            self._auth_failures.record_failure(_cluster_credentials(cluster), reason, wait_s, time.time())
         elif not wait_s and error is None and cluster.poll.state.brokers:
             self._auth_failures.record_success()
         elif failed_before_authentication(error):

@@ -21,13 +21,13 @@ CLIENT: Final = CertificateSpec("rotated", ADMIN)
 
 
 @pytest.fixture
-def cluster(tmp_path: Path) -> Iterator[Secured]:
+def broker(tmp_path: Path) -> Iterator[Secured]:
     secured = Secured(SandboxMode.KRAFT, tmp_path / "cluster", tmp_path)
     try:
         secured.sandbox.up()
         yield secured
     finally:
-        secured.sandbox.down(deletes_data=True)
+        secured.sandbox.down(deletes_data=True, at_once=True)
 
 
 def install(identity: Path, directory: Path) -> None:
@@ -52,30 +52,30 @@ def client_settings(directory: Path) -> dict[str, Path | str]:
     return {"keystore": directory / "keystore", "files": directory / "files", "table": table}
 
 
-def test_watch_follows_an_expiry_and_a_move_to_a_new_ca(cluster: Secured, tmp_path: Path) -> None:
-    old_ca, new_ca = CertificateAuthority(cluster.file("")), CertificateAuthority(tmp_path / "new-ca")
+def test_watch_follows_an_expiry_and_a_move_to_a_new_ca(broker: Secured, tmp_path: Path) -> None:
+    old_ca, new_ca = CertificateAuthority(broker.file("")), CertificateAuthority(tmp_path / "new-ca")
     new_ca.create()
     truststore, profiles = tmp_path / "ca.pem", client_settings(tmp_path)
     shutil.copy(old_ca.certificate, truststore)
     install(old_ca.issue(replace(CLIENT, first_day=-3, last_day=-1)), tmp_path)
 
-    with watch_profiles(tmp_path, cluster.at("MTLS"), profiles) as watch:
+    with watch_profiles(tmp_path, broker.at("MTLS"), profiles) as watch:
         wait_for_output(watch, "expired on")
         wait_until_blind(watch, *profiles)
         install(old_ca.issue(CLIENT), tmp_path)
         wait_until_up(watch, *profiles)
 
         # The broker drops the old CA long before the client certificate expires.
-        shutil.copy(new_ca.certificate, cluster.file("authority.pem"))
-        cluster.sandbox.inject_fault(FaultAction.RESTART, "broker-1")
+        shutil.copy(new_ca.certificate, broker.file("authority.pem"))
+        broker.sandbox.inject_fault(FaultAction.RESTART, "broker-1")
         wait_until_blind(watch, *profiles)
         install(new_ca.issue(CLIENT), tmp_path)
         wait_until_up(watch, *profiles)
 
         shutil.copy(
-            new_ca.issue(CertificateSpec("server", "broker", (f"IP:{HOST}",))), cluster.file("server.pem")
+            new_ca.issue(CertificateSpec("server", "broker", (f"IP:{HOST}",))), broker.file("server.pem")
         )
-        cluster.sandbox.inject_fault(FaultAction.RESTART, "broker-1")
+        broker.sandbox.inject_fault(FaultAction.RESTART, "broker-1")
         wait_until_blind(watch, *profiles)
         truststore.write_text(truststore.read_text() + new_ca.certificate.read_text())
         wait_until_up(watch, *profiles)

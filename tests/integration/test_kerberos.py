@@ -78,7 +78,7 @@ def kerberized(centre: Centre, tmp_path_factory: pytest.TempPathFactory) -> Iter
             made.sandbox.up()
             yield made
         finally:
-            made.sandbox.down(deletes_data=True)
+            made.sandbox.down(deletes_data=True, at_once=True)
 
 
 def config(secured: Secured, options: str, name: str) -> Path:
@@ -165,7 +165,7 @@ def test_a_rejected_keytab_is_retried_on_request_but_not_by_a_restart(
         watch.end(signal.SIGKILL)
         (tmp_path / "printed").unlink()
         watch.start()
-        wait_for_output(watch, "retry when the credentials change")
+        wait_for_output(watch, f"(keytab {keytab}); ktui will retry when the credentials change")
         rotated.replace(keytab)
         wait_until_up(watch, "eu")
     assert centre.logins("stale", FAILED) == 2
@@ -186,7 +186,7 @@ def test_the_console_asks_for_kinit_when_the_ticket_expires(
     )
     with Terminal(ktui(*kerberized.words("SASL", client)), env=kerberized.env) as console:
         console.wait_for("1/1 brokers")
-        console.wait_for("orders")
+        console.wait_for("2 partitions, all in sync")
         kinit("5s")
         console.wait_for("Next: run kinit")
         console.wait_for("Controller  ktui cannot")

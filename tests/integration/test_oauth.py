@@ -37,7 +37,7 @@ def issuer() -> Iterator[TokenIssuer]:
 
 
 @pytest.fixture(scope="module")
-def cluster(issuer: TokenIssuer, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
+def broker(issuer: TokenIssuer, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
     handler = f"listener.name.{LISTENER.lower()}.oauthbearer.sasl.server.callback.handler.class"
     properties = {
         handler: f"{PACKAGE}.OAuthBearerValidatorCallbackHandler",
@@ -60,14 +60,14 @@ def cluster(issuer: TokenIssuer, tmp_path_factory: pytest.TempPathFactory) -> It
             secured.sandbox.up()
             yield secured
         finally:
-            secured.sandbox.down(deletes_data=True)
+            secured.sandbox.down(deletes_data=True, at_once=True)
 
 
-def config(cluster: Secured, url: str, scope: str = "long", extra: str = "") -> Path:
-    path = cluster.state / f"{scope}.properties"
+def config(broker: Secured, url: str, scope: str = "long", extra: str = "") -> Path:
+    path = broker.state / f"{scope}.properties"
     path.write_text(
         "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n"
-        f"ssl.truststore.location={cluster.file('authority.pem')}\n"
+        f"ssl.truststore.location={broker.file('authority.pem')}\n"
         f"sasl.oauthbearer.token.endpoint.url={url}\nsasl.oauthbearer.scope={scope}\n"
         f"sasl.oauthbearer.client.id=ktui\nsasl.oauthbearer.client.secret=secret\n{extra}"
     )
@@ -84,28 +84,28 @@ def use_up_retries(watch: WatchProcess) -> None:
     wait_until(has_stopped, SERVER_PATIENCE_S, "the last automatic attempt")
 
 
-def test_errors_say_what_to_fix(cluster: Secured, issuer: TokenIssuer, tmp_path: Path) -> None:
+def test_errors_say_what_to_fix(broker: Secured, issuer: TokenIssuer, tmp_path: Path) -> None:
     token = tmp_path / "token"
-    by_file = config(cluster, token.as_uri())
+    by_file = config(broker, token.as_uri())
     token.write_text(issuer.token(3_600))
-    cluster.done(LISTENER, by_file, "topic", "list")
+    broker.done(LISTENER, by_file, "topic", "list")
     token.write_text(f"{issuer.token(3_600).rpartition('.')[0]}.{encode(bytes(256))}")
-    assert f"rejected the token from {token.as_uri()}" in cluster.refused(
+    assert f"rejected the token from {token.as_uri()}" in broker.refused(
         2, LISTENER, by_file, "topic", "list"
     )
     token.write_text(issuer.token(-60))
-    assert f"{token} expired at" in cluster.refused(2, LISTENER, by_file, "topic", "list")
-    error = cluster.refused(2, LISTENER, config(cluster, issuer.url, "other"), "topic", "list")
+    assert f"{token} expired at" in broker.refused(2, LISTENER, by_file, "topic", "list")
+    error = broker.refused(2, LISTENER, config(broker, issuer.url, "other"), "topic", "list")
     assert "invalid_scope" in error
     assert "secret" not in error
 
 
 def test_a_renewed_token_file_is_used_after_the_last_retry(
-    cluster: Secured, issuer: TokenIssuer, tmp_path: Path
+    broker: Secured, issuer: TokenIssuer, tmp_path: Path
 ) -> None:
     token = tmp_path / "token"
     token.write_text(issuer.token(3_600))
-    with watch_profiles(tmp_path, cluster.at(LISTENER), {"ops": config(cluster, token.as_uri())}) as watch:
+    with watch_profiles(tmp_path, broker.at(LISTENER), {"ops": config(broker, token.as_uri())}) as watch:
         wait_until_up(watch, "ops")
         token.write_text(issuer.token(5))
         wait_until_blind(watch, "ops")
@@ -115,26 +115,24 @@ def test_a_renewed_token_file_is_used_after_the_last_retry(
 
 
 def test_a_renewed_assertion_is_used_by_a_watcher_that_never_connected(
-    cluster: Secured, issuer: TokenIssuer, tmp_path: Path
+    broker: Secured, issuer: TokenIssuer, tmp_path: Path
 ) -> None:
     assertion = tmp_path / "assertion"
     assertion.write_text("outdated")
-    client = config(cluster, issuer.url, extra=f"sasl.oauthbearer.assertion.file={assertion}")
-    with watch_profiles(tmp_path, cluster.at(LISTENER), {"ops": client}) as watch:
+    client = config(broker, issuer.url, extra=f"sasl.oauthbearer.assertion.file={assertion}")
+    with watch_profiles(tmp_path, broker.at(LISTENER), {"ops": client}) as watch:
         wait_for_output(watch, "HTTP 401")
         use_up_retries(watch)
         assertion.write_text(VALID_ASSERTION)
         wait_until_up(watch, "ops")
 
 
-def test_only_expiring_tokens_are_fetched_again(
-    cluster: Secured, issuer: TokenIssuer, tmp_path: Path
-) -> None:
+def test_only_expiring_tokens_are_fetched_again(broker: Secured, issuer: TokenIssuer, tmp_path: Path) -> None:
     issuer.issued.clear()
-    profiles = {scope: config(cluster, issuer.url, scope) for scope in ("short", "long")}
-    with watch_profiles(tmp_path, cluster.at(LISTENER), profiles) as watch:
+    profiles = {scope: config(broker, issuer.url, scope) for scope in ("short", "long")}
+    with watch_profiles(tmp_path, broker.at(LISTENER), profiles) as watch:
         wait_until_up(watch, *profiles)
-        cluster.sandbox.inject_fault(FaultAction.RESTART, "broker-1")  # Meanwhile ktui tries the controller.
+        broker.sandbox.inject_fault(FaultAction.RESTART, "broker-1")  # Meanwhile ktui tries the controller.
         wait_until(lambda: issuer.issued["short"] >= 3, SERVER_PATIENCE_S, "two renewals")
         wait_until_up(watch, *profiles)
     assert issuer.issued["long"] == 1

@@ -28,6 +28,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
     AdvertisedAddressError,
+    AuthenticationError,
     ClusterMismatchError,
     ConnectError,
     ConnectStep,
@@ -294,6 +295,11 @@ class BrokerPool:
         This is 0 if none were rejected, and infinite if only `retry_now` allows another attempt.
         """
         return self._connector.login_wait_s
+
+    @property
+    def login_rejection(self) -> AuthenticationError | None:
+        """The rejection by a broker that `login_wait_s` follows, which no poll may have reported yet."""
+        return self._connector.logins.last_rejection
 
     def traffic(self) -> Mapping[Lane, LaneTraffic]:
         """Return a live view of each lane's traffic counters since the pool was created."""
