@@ -46,13 +46,16 @@ class KerberosAuthenticator:
     def __init__(self, login: KerberosLogin, host: str) -> None:
         self._gssapi_exchange = _gssapi_exchange(login, host)
         self._keytab = login.keytab
+        self.waits_for_kdc = False
 
     async def step(self, answer: bytes | None) -> tuple[bytes, bool] | None:
         """Process the broker's response, and return the next message and whether it expects a response.
 
         Returns None when the exchange is complete. Raises TokenError if no ticket can be obtained.
         """
+        self.waits_for_kdc = True
         outcome = await daemon_thread.start(lambda: self._advance(answer), "Kerberos")
+        self.waits_for_kdc = False
         if isinstance(outcome, Exception):
             raise outcome if isinstance(outcome, TokenError) else _token_error(outcome, self._keytab)
         return outcome

@@ -215,14 +215,7 @@ class ConnectionOpener:
             if transport is not None:
                 transport.abort()
             if isinstance(error, TimeoutError) and limit.expired():
-                if transport is not None and transport.waits_for_token and self.tokens is not None:
-                    reason = (
-                        f"cannot get a token from {self.tokens.where}: no response within {timeout_s:.3g} s"
-                    )
-                    raise ConnectError(
-                        str(address), ConnectStep.SASL, reason, FailureKind.TOKEN_ENDPOINT
-                    ) from None
-                raise self.openings.timeout_error(address, progress.step, timeout_s) from None
+                raise self._timeout_error(address, progress.step, transport, timeout_s) from None
             if isinstance(error, TRANSPORT_ERRORS):
                 raise self._connect_error(address, error, progress.step, transport) from None
             raise
@@ -288,6 +281,20 @@ class ConnectionOpener:
         except ExceptionGroup as group:
             error = group.exceptions[0]
             raise error from error.__cause__
+
+    def _timeout_error(
+        self, address: Address, step: ConnectStep, transport: Transport | None, timeout_s: float
+    ) -> ConnectError:
+        """Return the error for an attempt that timed out. A silent token issuer or KDC is not a silent broker."""
+        if transport is not None and transport.waits_for_token and self.tokens is not None:
+            wanted, kind = f"a token from {self.tokens.where}", FailureKind.TOKEN_ENDPOINT
+        elif transport is not None and transport.kerberos is not None and transport.kerberos.waits_for_kdc:
+            wanted, kind = "a Kerberos ticket from the KDC", FailureKind.KERBEROS
+        else:
+            return self.openings.timeout_error(address, step, timeout_s)
+        return ConnectError(
+            str(address), step, f"cannot get {wanted}: no response within {timeout_s:.3g} s", kind
+        )
 
     def _connect_error(
         self, address: Address, error: Exception, step: ConnectStep, transport: Transport | None

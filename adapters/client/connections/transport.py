@@ -94,6 +94,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._address = address
         self._connector = connector
         self.waits_for_token = False
+        self.kerberos: KerberosAuthenticator | None = None
         self.is_password_sent = False
         self._explained = partial(connector.openings.explain_error, address)
         self._ended_by: BaseException | None = None
@@ -188,7 +189,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         """Return the authenticator that aiokafka uses for Kerberos."""
         login = self._connector.security.login
         assert isinstance(login, KerberosLogin)
-        return KerberosAuthenticator(login, self._host)
+        self.kerberos = KerberosAuthenticator(login, self._host)
+        return self.kerberos
 
     def closing_reason(self, cause: BaseException) -> str:
         """Return why an established connection ended, with the likely cause if it ended right at the start."""

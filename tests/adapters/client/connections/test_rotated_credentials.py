@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import shutil
+import threading
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from ktui.adapters.authentication import kerberos
 from ktui.adapters.authentication.client_properties import parse_security
 from ktui.adapters.authentication.credential_reloader import RELOAD_INTERVAL_S
+from ktui.adapters.authentication.security import KerberosLogin, Security, SecurityProtocol
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.common.errors import ConnectError, FailureKind
 from tests.adapters.client.connections.stub import Stub, running
@@ -93,3 +97,18 @@ async def test_only_a_brokers_rejection_discards_a_token(
             ]
     assert failures == [None, FailureKind.TOKEN if has_sasl else FailureKind.SASL, None]
     assert len(issuer.asked) == fetches
+
+
+async def test_a_silent_kdc_is_not_a_silent_broker(monkeypatch: pytest.MonkeyPatch) -> None:
+    is_over, node = threading.Event(), stub(verdict(), handshake=offers("GSSAPI"))
+
+    def wait_for_kdc(*_: object) -> Iterator[tuple[bytes, bool]]:
+        yield b"", is_over.wait(PATIENCE_S)
+
+    monkeypatch.setattr(kerberos, "_gssapi_exchange", wait_for_kdc)
+    opener = ConnectionOpener(Security(SecurityProtocol.SASL_PLAINTEXT, KerberosLogin("kafka")))
+    async with running(node):
+        with pytest.raises(ConnectError) as caught:
+            await opener.open(node.address, timeout_s=1)
+    is_over.set()
+    assert caught.value.kind is FailureKind.KERBEROS
