@@ -8,7 +8,13 @@ from typing import Final
 from ktui.adapters.alerts.model import BLIND, Sighting
 from ktui.adapters.cluster.disks import growth, reassignment_progress
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, PartitionHealth
-from ktui.adapters.cluster.model import HIDDEN_TOPICS, MIN_ISR, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import (
+    HIDDEN_TOPICS,
+    MIN_ISR,
+    NO_TOPICS_RETURNED,
+    BrokerState,
+    ClusterSnapshot,
+)
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
@@ -61,6 +67,8 @@ PARTS: Final[Mapping[str, tuple[str, ...]]] = {
 }
 """The parts that have a `watcher-blind` alert of their own, with the gaps in `not_known` that raise it."""
 
+_TOPIC_READS: Final = ("topics", "topic nodes", "some topics", NO_TOPICS_RETURNED[0], HIDDEN_TOPICS[0])
+"""The `what` of the failures that leave the list of topics incomplete."""
 _BROKER_KINDS: Final = (ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED)
 _EXPLAINS_GAP: Final[Mapping[str, tuple[ProblemKind, ...]]] = {
     "topics": (ProblemKind.ZOOKEEPER_UNREACHABLE,),
@@ -185,11 +193,7 @@ def _missing_data_reason(part: str, state: ClusterState) -> str:
     groups, snapshot = state.groups, state.snapshot
     reasons: Mapping[str, list[str | None]] = {
         "topics": [
-            *(
-                fault.reason
-                for fault in snapshot.faults
-                if fault.what.startswith("topic") or fault.what == HIDDEN_TOPICS[0]
-            ),
+            *(fault.reason for fault in snapshot.faults if fault.what in _TOPIC_READS),
             *(f"{MIN_ISR} is unknown: {fault.reason}" for fault in snapshot.faults if fault.what == MIN_ISR),
         ],
         "groups": [

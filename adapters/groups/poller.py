@@ -15,7 +15,7 @@ from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.consumer_search import TopicConsumerSearch
@@ -308,7 +308,7 @@ class GroupPoller:
 
     def _handle_job_done(self, job: CoordinatorJob) -> None:
         """Clear the job's earlier failure and publish its results."""
-        self._store.clear_fault(job.kind, f"broker {job.broker}")
+        self._store.clear_fault(job.kind, broker_location(job.broker))
         self._finish_job(job)
 
     async def _clear_obsolete_failures(self, broker: int) -> None:
@@ -324,11 +324,11 @@ class GroupPoller:
         }
         for kind, is_polled in still_polled.items():
             if not is_polled:
-                self._store.clear_fault(kind, f"broker {broker}")
+                self._store.clear_fault(kind, broker_location(broker))
 
     def _handle_job_failed(self, job: CoordinatorJob, reason: str) -> None:
         """Record and publish a job's failure. A failed background poll only skips the broker for this cycle."""
-        fault = ReadFailure(job.kind, f"broker {job.broker}", reason, time.time())
+        fault = ReadFailure(job.kind, broker_location(job.broker), reason, time.time())
         if job.kind is JobKind.LIST:
             self._store.take_availability(Availability(self.snapshot()))
             self._store.fail_list(job.broker, fault, self._live_broker_ids())
@@ -387,7 +387,7 @@ class GroupPoller:
             self._store.list_in_steps(broker, groups, self._live_broker_ids(), requested_at)
         )
         self._pattern_queue.keep_only(self.view.by_name)
-        if any(fault.where == f"broker {broker}" for fault in self.view.faults):
+        if any(fault.broker == broker for fault in self.view.faults):
             await self._clear_obsolete_failures(broker)
 
     async def _poll_visible_groups(self, broker: int, groups: list[GroupListing]) -> None:

@@ -13,7 +13,7 @@ from itertools import chain, islice
 from typing import Final, NamedTuple, TypeVar
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.cluster.model import ReadFailure, broker_location
 from ktui.adapters.common.gc_tuning import freeze_allocations
 from ktui.adapters.common.steps import (
     Steps,
@@ -209,7 +209,7 @@ class GroupStore:
 
         Those brokers are not queried again, so nothing else would clear them.
         """
-        up = {f"broker {broker}" for broker in expected}
+        up = {broker_location(broker) for broker in expected}
         for what, where in list(self._failures):
             if where not in up and (what, where) != OFFLINE_FAILURE_KEY:
                 self.clear_fault(what, where)

@@ -164,7 +164,7 @@ def _unresponsive_broker_labels(snapshot: ClusterSnapshot) -> Iterator[str]:
     """Yield a label for each broker that is reported as up but does not respond to ktui, or one count if there
     are many.
     """
-    unresponsive = {fault.where for fault in snapshot.faults if fault.what == VERSIONS}
+    unresponsive = {fault.broker for fault in snapshot.faults if fault.what == VERSIONS}
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
-    found = [f"broker {broker}" for broker in up if f"broker {broker}" in unresponsive]
+    found = [f"broker {broker}" for broker in up if broker in unresponsive]
     yield from found if len(found) <= MAX_NAMED_BROKERS else (f"{len(found)} brokers",)

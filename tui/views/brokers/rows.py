@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage, broker_location
 from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     NodeHealth,
@@ -296,7 +296,7 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tu
     directories: Mapping[int, Sequence[LogDirUsage]] = snapshot.sizes.directories
     disk = total_disk_space(directories.get(broker.id)) if broker.state is BrokerState.UP else None
     if disk is None:
-        mark = missing_value_text(snapshot, LOG_DIRECTORIES, f"broker {broker.id}")
+        mark = missing_value_text(snapshot, LOG_DIRECTORIES, broker_location(broker.id))
         return TextRun(mark, Tone.MUTED), TextRun(UNKNOWN, Tone.MUTED)
     used = 1 - disk.usable / disk.total if disk.total else 0.0
     tone = (

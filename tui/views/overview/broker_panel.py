@@ -6,7 +6,14 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode, QuorumReplica
+from ktui.adapters.cluster.model import (
+    Broker,
+    BrokerState,
+    ClusterSnapshot,
+    Mode,
+    QuorumReplica,
+    broker_location,
+)
 from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, voter_health
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import shared_scale_max, sparkline_samples
@@ -142,7 +149,7 @@ def _disk_usage_bar(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Li
     """Format a broker's disk usage as a bar and a percentage, or as a placeholder if it is unknown."""
     disk = total_disk_space(snapshot.sizes.directories.get(broker.id))
     if disk is None or not disk.total:
-        mark = missing_value_text(snapshot, LOG_DIRECTORIES, f"broker {broker.id}")
+        mark = missing_value_text(snapshot, LOG_DIRECTORIES, broker_location(broker.id))
         return (TextRun(fit(mark, width + _DISK_WIDTH, Align.RIGHT), Tone.MUTED),)
     used = 1 - disk.usable / disk.total
     tone = Tone.GOOD if used < _NEARLY_FULL else Tone.WARN
