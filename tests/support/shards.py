@@ -26,10 +26,9 @@ SHARDS: Final = {
         "administration* application_rules crossed_clusters keyboard lost_answers quotas rarer_changes"
         " refusals_by_keyboard topic_changes users"
     ),
-    "security": integration(
-        "asks docker_page kerberos missing_permission permissions security* via zookeeper_logins"
-    ),
+    "security": integration("asks docker_page missing_permission permissions security* via zookeeper_logins"),
     "remote": integration("remote"),
+    "credentials": integration("certificate_rotation kerberos oauth"),
     "records": integration(
         "connectors dead_letters* hostile_records other_serializers produce* schema_registry search send_again tail*"
         " topic_keys"
