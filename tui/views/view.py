@@ -93,7 +93,7 @@ class View(Vertical):
         self.places: Sequence[Location] = ()
         """The navigation history, ending with the current location."""
         self._input_count_when_shown = 0
-        self._last_commands: tuple[frozenset[str], Mapping[str, str]] = (frozenset(), self.KEYS)
+        self._last_commands: tuple[object, ...] = ()
 
     def compose(self) -> ComposeResult:
         yield self.title_line
@@ -127,7 +127,7 @@ class View(Vertical):
         """
         self.show_title()
         self.show_faults()
-        offers = self.all_commands(), self.priority_keys()
+        offers = self.all_commands(), self.priority_keys(), self.state.snapshot.authentication_fault is None
         if offers != self._last_commands:
             self._last_commands = offers
             self.post_message(OffersChanged())
