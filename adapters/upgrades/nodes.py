@@ -62,7 +62,7 @@ class NodeReader:
                 "the server is not Apache Kafka, so ktui does not know its releases or upgrade rules"
             )
         voters, lagging = await self._read_voters(brokers)
-        combined = {broker.id for broker in brokers if broker.mode is Mode.KRAFT and broker.id in voters}
+        combined = voters.keys() & {broker.id for broker in brokers if broker.mode is Mode.KRAFT}
         controllers = await self._read_controllers(voters, combined, self._entry_points(brokers))
         return UpgradeFacts(
             nodes=(
