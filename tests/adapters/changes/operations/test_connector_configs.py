@@ -203,3 +203,13 @@ async def test_offsets_are_changed_of_a_stopped_connector_only(stub: StubWorker,
         await make(partial(SetConnectorOffsets, offsets=wanted))
     assert await make(ResetConnectorOffsets) == "to-s3 is reset."
     assert stub.offsets == []
+
+
+async def test_the_undo_of_the_first_offsets_names_the_connector(
+    stub: StubWorker, operator: ChangeExecutor
+) -> None:
+    stub.put("to-s3", state="STOPPED")
+    stub.offsets = []
+    worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2, words=("--kafka-connect", stub.url))
+    plan = await operator.plan(SetConnectorOffsets(worker, "to-s3", tuple(parse_offsets(["orders:0=7"]))))
+    assert f"`ktui connector reset-offsets to-s3 --kafka-connect {stub.url}`" in plan.undo
