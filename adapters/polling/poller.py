@@ -67,10 +67,6 @@ class PollState:
     is_controller_told: asyncio.Event = field(default_factory=asyncio.Event)
     has_no_quorum: bool = False
     """Whether the KRaft quorum has no leader, in which case dead brokers are not fenced."""
-    has_majority: bool | None = None
-    """Whether a majority of the voters responds while there is no leader, or None if ktui cannot tell."""
-    silent: Mapping[int, float] = field(default_factory=dict)
-    """The active brokers that do not respond, each with the time of its first failed request."""
     is_moving: bool = True
     """Whether partitions are being reassigned. It is also True while that is unknown."""
     pace: float = 1.0
@@ -96,6 +92,10 @@ class PollState:
     """The partitions of the scope's topics by broker and topic, or None if all brokers and replicas matter."""
     awaits_replicas: bool = False
     """Whether `is_oriented` must wait until `replicas` is known."""
+    has_majority: bool | None = None
+    """Whether a majority of the voters responds while there is no leader, or None if ktui cannot tell."""
+    silent: Mapping[int, float] = field(default_factory=dict)
+    """The active brokers that do not respond, each with the time of its first failed request."""
 
     def __post_init__(self) -> None:
         if self.target.traffic_bytes_per_s is not None:

@@ -72,8 +72,6 @@ class TopicFacts:
     """Whether the end offsets were seen to advance within the idle time."""
     windows: dict[int, Records] = field(default_factory=dict)
     """The first records of the last so many milliseconds."""
-    retained_ms: int | None = None
-    """The window that all partitions retain, if `retention.bytes` has deleted records of the last hour."""
     future: Records = field(default_factory=dict)
     oldest: Records = field(default_factory=dict)
     overdue: dict[int, FindingKind] = field(default_factory=dict)
@@ -85,6 +83,8 @@ class TopicFacts:
     """The transaction that keeps each partition from being compacted."""
     groups: list[GroupPosition] = field(default_factory=list)
     traffic: Traffic | None = None
+    retained_ms: int | None = None
+    """The window that all partitions retain, if `retention.bytes` has deleted records of the last hour."""
 
     @property
     def name(self) -> str:
