@@ -162,7 +162,8 @@ def quorum(truth: ClusterTruth, screen: str) -> Iterator[str]:
 
 
 def events(truth: ClusterTruth, screen: str) -> Iterator[str]:
-    losses = len(re.findall(r"\d +quorum lost", screen))
+    rows, _, _details = screen.partition("\n─")
+    losses = len(re.findall("quorum +lost", rows))
     if losses > truth.majority_losses:
         yield f"{losses} quorum losses are listed, really {truth.majority_losses}"
     if not losses and truth.voters and not truth.has_majority():
