@@ -41,7 +41,7 @@ class Remote:
     link: SlowLink
     options: list[str]
 
-    def run(self, *args: str, stdin: str = "") -> str:
+    def run(self, *args: str, stdin: str = "", with_notes: bool = False) -> str:
         """Run a command that must succeed, and return its output."""
         result = subprocess.run(
             ktui(*args, *self.options),
@@ -56,7 +56,7 @@ class Remote:
         assert not any(word in result.stderr for word in ("respon", "timed out", "out of order")), (
             result.stderr
         )
-        return result.stdout
+        return result.stdout + result.stderr if with_notes else result.stdout
 
 
 def _fill(cluster: Secured) -> None:
@@ -117,7 +117,7 @@ def test_changes_are_planned_and_applied(remote: Remote) -> None:
     assert len(remote.cluster.client.topic("fresh")) == 1
     remote.run("produce", "fresh", stdin="hello\n")
     assert "hello" in remote.cluster.done(PLAINTEXT, None, "tail", "fresh", "--from", "-1")
-    assert GROUP in remote.run("topic", "delete", TOPIC, "--dry-run")
+    assert GROUP in remote.run("topic", "delete", TOPIC, "--dry-run", with_notes=True)
 
 
 @dataclass
