@@ -173,8 +173,7 @@ class Timeline:
         for kind, before, after, detail in self._controller.update(controller, is_absent=is_absent):
             entry = TimelineEntry(kind, stamp, before=before, after=after, detail=detail)
             if kind is EventKind.QUORUM_LOST:
-                began = replace(stamp, happened_at=since or stamp.happened_at)
-                self._incidents.open(replace(entry, stamp=began), QUORUM)
+                self._incidents.open(entry, QUORUM)
             elif kind is EventKind.QUORUM_REGAINED:
                 self._incidents.close(entry, QUORUM)
             else:

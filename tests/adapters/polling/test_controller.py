@@ -335,6 +335,7 @@ async def test_the_quorum_is_lost_only_without_a_majority(
     cluster.tell(*events)
     cluster.wait(10)
     assert [entry.kind for entry in cluster.told] == kinds
+    assert all(entry.at == entry.stamp.seen_at for entry in cluster.told)  # keeps the events in order
     assert any("failover" in (entry.detail or "") for entry in cluster.told) == (len(kinds) == 1)
 
 
