@@ -90,7 +90,7 @@ def idle_overview(truth: ClusterTruth, screen: str) -> Iterator[str]:
     yield from throughput(truth, screen)
     if any(writer.rate() for writer in truth.writers):
         yield "records are still being written"
-    if len(re.findall(r"(?m)^│[^│]*[⠁-⣿░] {1,2}│", screen)) > 1:
+    if len(re.findall(r"(?m)^│[^│]*[⠁-⣿░] {1,4}│", screen)) > 1:
         yield "the chart shows traffic at its right edge"
 
 

@@ -206,7 +206,7 @@ def _describe_voter(snapshot: ClusterSnapshot, voter: QuorumReplica) -> str:
     health = voter_health(snapshot, voter)
     if health.condition is NodeCondition.LAGGING:
         return describe_replica_lag(voter)
-    return f"{voter.id} {node_label(health).text}"
+    return f"controller {voter.id} is {node_label(health).text}"
 
 
 def _controller_label(snapshot: ClusterSnapshot) -> TextRun:
