@@ -75,7 +75,7 @@ def test_waiting_for_a_turn_does_not_use_up_the_timeout(tmp_path: Path) -> None:
 
 
 def test_running_out_of_files_is_not_blamed_on_the_brokers(tmp_path: Path) -> None:
-    code, (cluster,) = many_profiles(tmp_path, 1, (10, 10))
+    code, (cluster,) = many_profiles(tmp_path, 1, (9, 9))
     assert code == 2
     assert "too many open files" in cluster["error"]
     assert "ulimit -n" in cluster["error"]
