@@ -96,13 +96,24 @@ def assignment(real: Real) -> Assignment:
     return {key: seen.replicas for key, seen in real.client.look().partitions.items()}
 
 
-def bytes_on_disk(real: Real, brokers: int) -> list[int]:
-    """Return the size of each broker's log segments, without those of deleted replicas."""
-    folders = [real.state / "cluster" / "data" / f"broker-{broker + 1}" for broker in range(brokers)]
-    return [
-        sum(log.stat().st_size for log in folder.glob("[a-z]*-*[0-9]/*.log") if "." not in log.parent.name)
+def replicas_on_disk(real: Real, broker: int) -> dict[str, int]:
+    """Return the size of the log segments of each replica on a broker, without deleted replicas."""
+    folders = (real.state / "cluster" / "data" / f"broker-{broker}").glob("[a-z]*-*[0-9]")
+    return {
+        folder.name: sum(log.stat().st_size for log in folder.glob("*.log"))
         for folder in folders
-    ]
+        if "." not in folder.name
+    }
+
+
+def bytes_on_disk(real: Real, brokers: int) -> list[int]:
+    return [sum(replicas_on_disk(real, broker + 1).values()) for broker in range(brokers)]
+
+
+def stray_replicas(real: Real, broker: int) -> dict[str, int]:
+    """Return the sizes of the replicas that are on a broker's disk, but not assigned to it."""
+    assigned = {f"{topic}-{index}" for (topic, index), held in assignment(real).items() if broker in held}
+    return {name: size for name, size in replicas_on_disk(real, broker).items() if name not in assigned}
 
 
 def throttles(real: Real) -> dict[str, str]:
@@ -194,7 +205,9 @@ def test_a_balance_survives_the_death_of_a_broker_and_of_ktui(tmp_path: Path, re
 
 
 @pytest.mark.zookeeper
-def test_a_balance_survives_a_controller_change_and_kafka_rolls_it_back(tmp_path: Path) -> None:
+def test_a_balance_survives_a_controller_change_and_kafka_rolls_it_back(
+    tmp_path: Path, report: Report
+) -> None:
     earlier = {"1 follower.replication.throttled.rate": "900000000"}
     with own_cluster(SandboxMode.ZOOKEEPER, 3, tmp_path) as real:
         fill(real, Ledger(real.cluster.bootstrap_servers), "orders", [[1, 2], [2, 1]] * 6, 90 * MB)
@@ -210,7 +223,11 @@ def test_a_balance_survives_a_controller_change_and_kafka_rolls_it_back(tmp_path
             real.cluster.inject_fault(FaultAction.RESTART, f"broker-{controller[0]}")
             assert run.process.wait(RUN_S) == 0
         assert f"--reassignment-json-file {rollback_file(real)[0]} --bootstrap-server " in run.output
-        sizes = bytes_on_disk(real, 3)
+        # In ZooKeeper mode, a broker keeps a replica that was moved away while it was down.
+        sizes, strays = bytes_on_disk(real, 3), stray_replicas(real, controller[0])
+        report("stray replicas on the killed broker", str(strays))
+        assert set(re.findall(r"(orders-\d+) on broker", run.output)) == strays.keys()
+        sizes[controller[0] - 1] -= sum(strays.values())
         assert max(sizes) <= 1.1 * sum(sizes) / 3
         assert (throttles(real), journals(real)) == (earlier, [])
         tool = (

@@ -22,6 +22,7 @@ from ktui.adapters.changes.reassignments.batched.outcome import (
     throttle_obstacle,
 )
 from ktui.adapters.changes.reassignments.batched.scheduler import MoveScheduler
+from ktui.adapters.changes.reassignments.batched.strays import with_strays
 from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
 from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable
 from ktui.adapters.common.errors import AdapterError, RequestError
@@ -68,6 +69,7 @@ class _Run:
         self._reported: tuple[str | None, bool] = (None, False)
         """The pause in the last report, and whether a move was blocked."""
         self._report_at = 0.0
+        self._up: frozenset[int] = frozenset()
         self._failure: tuple[str, float] | None = None
         """The clause about the requests that are failing, and the time until which it is used."""
 
@@ -123,6 +125,7 @@ class _Run:
         context, journal = self._context, self._journal
         evidence = finished_evidence(journal, self._scheduler.unelected, self._throttles.notes)
         evidence = await with_rollback(context, journal, self._throttles.rates, evidence)
+        evidence = await with_strays(context, journal, self._up, evidence)
         if journal.is_full_drain and journal.drained_broker is not None:
             evidence = await require_empty(context, evidence, journal.drained_broker, journal.done)
         await self._file.delete()
@@ -138,6 +141,7 @@ class _Run:
     async def _round(self) -> str | None:
         """Advance the moves, or remove the throttles after the last. Return a clause about any pause."""
         view = await read_view(self._context.admin, self._journal, self._context.timeout_s)
+        self._up = frozenset(view.up)
         if self._journal.has_remaining:
             return await self._scheduler.advance(view)
         await self._throttles.remove(view)

@@ -57,6 +57,7 @@ class MovingCluster(FakeAdmin):
     settings: dict[str, dict[str, str]] = field(default_factory=dict)
     """The dynamic configs, by topic name or broker ID."""
     sizes: dict[TopicPartition, int] = field(default_factory=dict)
+    strays: set[tuple[int, TopicPartition]] = field(default_factory=set)
     other_bytes: dict[int, int] = field(default_factory=dict)
     capacity: int = 100 * SIZE
     directories: tuple[str, ...] = ("/data",)
@@ -271,7 +272,7 @@ class MovingCluster(FakeAdmin):
             name: [
                 {"partition_index": row.index, "partition_size": self.sizes.get((name, row.index), SIZE)}
                 for row in topic.partitions
-                if broker in row.isr
+                if broker in row.isr or (broker, (name, row.index)) in self.strays
             ]
             for name, topic in self.topics.items()
         }

@@ -230,3 +230,11 @@ async def test_an_outage_is_one_pause_although_its_errors_vary(
     at_ticks(cluster, dict.fromkeys(range(2, 6), fail))
     await cluster.run(cluster.plan(OFF_ONE))
     assert len({report for report in cluster.reports if report.startswith("Paused")}) == 1
+
+
+async def test_an_old_replica_that_stays_on_disk_is_named(cluster: MovingCluster) -> None:
+    cluster.strays = {(1, SECOND)}
+    evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE))
+    assert evidence.is_whole
+    (note,) = evidence.notes
+    assert ": orders-1 on broker 1." in note
