@@ -204,6 +204,7 @@ class ChangeExecutor:
             definitions=draft.definitions,
             disks=draft.disks,
             disk_limit=draft.disk_limit,
+            concentration=draft.concentration,
         )
 
     async def validate(self, change: Change) -> ChangeResult:

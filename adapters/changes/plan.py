@@ -10,7 +10,7 @@ from ktui.adapters.changes.guard import GuardRefusal
 from ktui.adapters.changes.topics.definition import TopicDefinition
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage
+from ktui.adapters.placement.model import DEFAULT_LIMIT, BrokerUsage, Concentration
 from ktui.frozen import frozen
 
 
@@ -59,6 +59,8 @@ class PlanDraft:
     """The forecast of each broker's disk usage, for a change that moves replicas."""
     disk_limit: float = DEFAULT_LIMIT
     """The fraction of a disk to mark in that forecast."""
+    concentration: Concentration | None = None
+    """The most concentrated topic before and after such a change."""
 
 
 @frozen
@@ -93,6 +95,8 @@ class ChangePlan:
     """The forecast of each broker's disk usage, for a change that moves replicas."""
     disk_limit: float = DEFAULT_LIMIT
     """The fraction of a disk to mark in that forecast."""
+    concentration: Concentration | None = None
+    """The most concentrated topic before and after such a change."""
 
     @property
     def name(self) -> str:

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Callable, Iterator, Mapping
+from math import inf
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.placement.brokers import capacity_bytes, disk_rooms, is_closed, is_measured, other_bytes
+from ktui.adapters.placement.brokers import disk_rooms, is_closed, is_measured, other_bytes
+from ktui.adapters.placement.disk_room import volumes
+from ktui.adapters.placement.filling import fill_new_brokers
 from ktui.adapters.placement.greedy import Tick, levelling, pour
+from ktui.adapters.placement.jbod import identify_disks
 from ktui.adapters.placement.model import BalanceGoal, ClusterLayout, PartitionState, PlacementPlan
 from ktui.adapters.placement.notes import balance_notes, name_brokers
 from ktui.adapters.placement.obstacles import explain_obstacle
@@ -24,12 +28,15 @@ from ktui.adapters.placement.search import (
     levelled,
     lower_fullest,
 )
+from ktui.adapters.placement.tabu import Caps
 
 _MAX_ROUNDS: Final = 20
 _TICKS_PER_REPORT: Final = 256
 _MANY_MOVES: Final = 4
 _LARGE_GAIN: Final = 0.5
 _NOTABLE_GAIN: Final = 0.2
+_STRETCHES: Final = (1.2, 1.5, 2, inf)
+"""The steps in which topic spread gives way to a full disk."""
 
 
 def plan_balance(
@@ -41,6 +48,7 @@ def plan_balance(
     the goal is invalid or the layout lacks what it needs.
     """
     _check(layout, goal)
+    layout = identify_disks(layout)
     progress(0.0)
     tick = _ticker(progress, len(layout.partitions))
     placement = _start(layout, goal)
@@ -48,12 +56,13 @@ def plan_balance(
     # Each round judges the result of the previous one as a new run would, so that a second run moves nothing.
     for _ in range(_MAX_ROUNDS):
         improved, best = _improve(placement, goal, mean, tick)
+        improved = improved or _relieve_despite_spread(placement, goal, mean, tick)
         if improved is None:
             break
         placement = improved
     why = explain_obstacle(placement, goal, mean, best)
     uneven = _uneven_note(placement, best, mean) if goal.below is None else ()
-    plan = build_plan(placement, (*balance_notes(layout, goal), *uneven), why)
+    plan = build_plan(placement, (*balance_notes(layout, goal), *uneven), why, covers_all_topics=True)
     progress(1.0)
     return plan
 
@@ -84,7 +93,7 @@ def _check(layout: ClusterLayout, goal: BalanceGoal) -> None:
             f"Cannot balance disks: rack spread cannot be checked, because broker.rack is not set on "
             f"{name_brokers(rackless)}. Set it on all brokers or on none."
         )
-    if goal.below is not None and all(capacity_bytes(broker) is None for broker in measured):
+    if goal.below is not None and all(volumes(broker.directories) is None for broker in measured):
         raise ConfigError(
             "Cannot plan for a disk usage: the brokers do not report the size of their disks, which requires "
             "Kafka 3.3 or later. Balance without a target usage instead."
@@ -132,6 +141,8 @@ def _improve(
         return None, placement
     best = levelled(placement, tick)
     levels = dict(best.load)
+    if below is None and (filled := fill_new_brokers(placement, levels, tick)):
+        return filled, best
     enough = below if below is not None and below >= mean else (1 + PRECISION) * mean
     lowest = lower_fullest(best, enough, tick)
     if below is not None and lowest <= below:
@@ -142,7 +153,7 @@ def _improve(
         return cheapest_within(placement, best, caps_at(placement, (1 + AIM) * lowest), tick), best
     if below is None:
         return _even_rest(placement, levels, goal.limit, tick), best
-    return _relieve_rest(placement, below, tick), best
+    return _relieve_rest(placement, caps_at(placement, below), tick), best
 
 
 def _even_rest(start: Placement, levels: Mapping[int, int], limit: float, tick: Tick) -> Placement | None:
@@ -205,10 +216,32 @@ def _uneven_note(placement: Placement, best: Placement, mean: float) -> Iterator
         )
 
 
-def _relieve_rest(start: Placement, below: float, tick: Tick) -> Placement | None:
-    """Bring as many brokers as possible below a usage that not all can reach. Returns None if nothing can move."""
+def _relieve_despite_spread(start: Placement, goal: BalanceGoal, mean: float, tick: Tick) -> Placement | None:
+    """Give up as little topic spread as it takes to relieve full disks. Returns None if nothing can move."""
+    caps = dict(caps_at(start, goal.below or goal.limit))
+    if goal.below is None:
+        even = caps_at(start, (1 + TOLERANCE) * mean)
+        for broker in filter(is_measured, start.layout.brokers):
+            other = other_bytes(broker)
+            caps[broker.id] = (
+                start.load[broker.id] if other is None else max(even[broker.id], caps[broker.id] - other)
+            )
+    if all(load <= caps[broker] for broker, load in start.load.items()):
+        return None
     placement = start.copy()
-    caps = caps_at(placement, below)
+    placement.spread.stretch = inf
+    if _relieve_rest(placement, caps, tick) is None:
+        return None
+    for stretch in (1, *_STRETCHES):
+        placement.spread.stretch = stretch
+        placement = _relieve_rest(placement, caps, tick) or placement
+    placement.spread.stretch = 1
+    return placement
+
+
+def _relieve_rest(start: Placement, caps: Caps, tick: Tick) -> Placement | None:
+    """Bring as many brokers as possible within caps that not all can reach. Returns None if nothing can move."""
+    placement = start.copy()
 
     def within_excess(source: int, target: int) -> float:
         return min(placement.load[source] - caps[source], caps[target] - placement.load[target])

@@ -50,14 +50,16 @@ def is_measured(broker: BrokerLayout) -> bool:
 
 def capacity_bytes(broker: BrokerLayout) -> int | None:
     """Return the size of a broker's online disks, or None if it is unknown."""
-    found = volumes(broker.directories)
-    return None if found is None else sum(volume.total_bytes for volume in found)
+    found = volumes(broker.directories, broker.separate_paths)
+    return (
+        None if found is None or broker.has_ambiguous_disks else sum(volume.total_bytes for volume in found)
+    )
 
 
 def other_bytes(broker: BrokerLayout) -> int | None:
     """Return the bytes on a broker's disks that are not replicas, or None if they are unknown."""
-    found = volumes(broker.directories)
-    if found is None or broker.stored_bytes is None:
+    found = volumes(broker.directories, broker.separate_paths)
+    if found is None or broker.has_ambiguous_disks or broker.stored_bytes is None:
         return None
     # A file system that compresses uses less than Kafka reports.
     return max(0, sum(volume.used_bytes for volume in found) - broker.stored_bytes)
@@ -71,15 +73,27 @@ def settled_bytes(broker: BrokerLayout) -> int:
 
 def assumed_capacities(brokers: Iterable[BrokerLayout]) -> dict[int, int]:
     """Return the capacity of each broker, assuming the median of the others where it is unknown."""
-    reported = {broker.id: capacity_bytes(broker) for broker in brokers}
-    usual = median_low([size for size in reported.values() if size is not None] or [1])
-    return {broker: size or usual for broker, size in reported.items()}
+    reported = [(broker, capacity_bytes(broker)) for broker in brokers]
+    known = [size for _, size in reported if size is not None]
+    usual = median_low(known or [max((_capacity_range(broker)[1] for broker, _ in reported), default=0) or 1])
+
+    def assume(broker: BrokerLayout) -> int:
+        least, most = _capacity_range(broker)
+        return min(max(usual, least), most or usual)
+
+    return {broker.id: size or assume(broker) for broker, size in reported}
+
+
+def _capacity_range(broker: BrokerLayout) -> tuple[int, int]:
+    """Return the capacity if directories that look alike share a disk, and if not. Both are 0 without sizes."""
+    found = volumes(broker.directories, broker.separate_paths) or ()
+    return sum(one.total_bytes for one in found), sum(one.total_bytes * len(one.paths) for one in found)
 
 
 def disk_rooms(brokers: Iterable[BrokerLayout], limit: float) -> dict[int, DiskRoom]:
     """Return the room of each broker that can receive replicas, even if it has none left."""
     return {
-        broker.id: DiskRoom(broker.directories, limit, broker.arriving_bytes)
+        broker.id: DiskRoom(broker.directories, limit, broker.arriving_bytes, broker.separate_paths)
         for broker in brokers
         if broker.is_up and not is_closed(broker)
     }

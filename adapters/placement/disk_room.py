@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import copy
 import math
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from dataclasses import field
 from typing import Final
 
 from ktui.adapters.cluster.model import LogDirUsage
 from ktui.frozen import frozen
 
-_SAME_VOLUME_DRIFT: Final = 0.0002
+SAME_VOLUME_DRIFT: Final = 0.0002
 """The share of a volume by which its free space may change while a broker measures its directories in turn."""
 
 
@@ -22,13 +23,14 @@ class Volume:
     used_bytes: int
     open_paths: tuple[str, ...]
     """The directories that accept new replicas, because they are not cordoned."""
+    paths: tuple[str, ...] = field(default=(), compare=False)
 
 
-def volumes(directories: Sequence[LogDirUsage]) -> tuple[Volume, ...] | None:
+def volumes(directories: Sequence[LogDirUsage], separate: Collection[str] = ()) -> tuple[Volume, ...] | None:
     """Group a broker's online log directories by volume. Returns None unless all of them report their size.
 
-    Kafka does not name the volume, so directories with the same size and free space count as one. Identical
-    empty disks therefore count as one too, which underestimates the room.
+    Kafka does not name the volume, so directories with the same size and free space count as one, unless they
+    are known to be `separate`. That never overestimates the room.
     """
     found: list[Volume] = []
     for directory in directories:
@@ -38,12 +40,20 @@ def volumes(directories: Sequence[LogDirUsage]) -> tuple[Volume, ...] | None:
         if not total or usable is None:
             return None
         used, paths = total - usable, () if directory.is_cordoned else (directory.path,)
-        for index, volume in enumerate(found):
-            if volume.total_bytes == total and abs(volume.used_bytes - used) <= _SAME_VOLUME_DRIFT * total:
-                found[index] = Volume(total, max(used, volume.used_bytes), (*volume.open_paths, *paths))
+        for index, volume in enumerate(() if directory.path in separate else found):
+            is_alike = (
+                volume.total_bytes == total and abs(volume.used_bytes - used) <= SAME_VOLUME_DRIFT * total
+            )
+            if is_alike and volume.paths[0] not in separate:
+                found[index] = Volume(
+                    total,
+                    max(used, volume.used_bytes),
+                    (*volume.open_paths, *paths),
+                    (*volume.paths, directory.path),
+                )
                 break
         else:
-            found.append(Volume(total, used, paths))
+            found.append(Volume(total, used, paths, (directory.path,)))
     return tuple(found) or None
 
 
@@ -58,12 +68,18 @@ class DiskRoom:
     The room is infinite if the broker does not report the size of its disks.
     """
 
-    def __init__(self, directories: Sequence[LogDirUsage], limit: float, arriving_bytes: int = 0) -> None:
+    def __init__(
+        self,
+        directories: Sequence[LogDirUsage],
+        limit: float,
+        arriving_bytes: int = 0,
+        separate: Collection[str] = (),
+    ) -> None:
         """Measure the room. `arriving_bytes` are on their way already, to a directory that is not known."""
         self._open = open_directories(directories)
         self._has_choice = len(directories) > 1
         self._is_closed = bool(directories) and not self._open
-        found = volumes(directories) or ()
+        found = volumes(directories, separate) or ()
         self._volumes = [volume for volume in found if volume.open_paths]
         self._rooms = [_room(volume, limit) - arriving_bytes for volume in self._volumes]
         self._together = sum(_room(volume, limit) for volume in found) - arriving_bytes if found else math.inf

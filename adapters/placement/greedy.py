@@ -53,6 +53,7 @@ class _Candidates:
         self._placement = placement
         self._by_rack: dict[tuple[int, Hashable], list[tuple[int, int]]] = {}
         self._positions: dict[tuple[int, int], int] = {}
+        self._full_topics: dict[int, set[str]] = {broker: set() for broker in placement.load}
 
     def largest(self, source: int, target: int, at_most: float) -> int | None:
         """Return the partition of the largest replica that can move and has at most this size, if there is one."""
@@ -62,12 +63,17 @@ class _Candidates:
             return None
         held = self._open_to_rack(source, placement.racks.of(target))
         position = bisect_right(held, (at_most, inf), hi=self._positions.get((source, target), len(held)))
+        spread, full = placement.spread, self._full_topics[target]
         while position:
             position -= 1
             partition = held[position][1]
-            if source in placement.replicas[partition] and placement.can_move(partition, source, target):
+            if (topic := spread.topics[partition]) in full or source not in placement.replicas[partition]:
+                continue
+            if placement.can_move(partition, source, target):
                 self._positions[source, target] = position
                 return partition
+            if not spread.accepts(topic, target):
+                full.add(topic)
         self._positions[source, target] = 0
         return None
 

@@ -52,6 +52,12 @@ class BrokerLayout:
     """The bytes that running reassignments and moves between log directories have yet to write."""
     leaving_bytes: int = 0
     """The bytes that the broker deletes once those have finished."""
+    directory_bytes: Mapping[str, int] = field(default_factory=dict, compare=False)
+    """The bytes of the replicas in each log directory, or empty if they are unknown."""
+    separate_paths: frozenset[str] = frozenset()
+    """The directories that have a disk of their own, although others have the same size and free space."""
+    has_ambiguous_disks: bool = False
+    """Whether it is unknown if some directories share a disk. The planner sets this and `separate_paths`."""
 
 
 @frozen(eq=False)
@@ -117,9 +123,32 @@ class BrokerUsage:
     """The bytes before plus everything that the broker receives, which no order of execution can exceed."""
     after_bytes: int
     capacity_bytes: int | None
-    """The size of the broker's disks, or None if the broker does not report it."""
+    """The size of the broker's disks, or None if it is unknown."""
     other_bytes: int | None
     """The bytes of everything else on those disks, or None if unknown."""
+    before_leaders: int | None = None
+    after_leaders: int | None = None
+    """The number of partitions whose preferred leader is this broker."""
+
+
+@frozen
+class TopicShare:
+    """The part of a topic's replicas that one broker holds."""
+
+    topic: str
+    broker: int
+    replicas: int
+    total_replicas: int
+    fair_replicas: int
+    """The broker's fair share, rounded up."""
+
+
+@frozen
+class Concentration:
+    """The topic and broker with the most replicas above a fair share, before and after a plan."""
+
+    before: TopicShare
+    after: TopicShare
 
 
 @frozen
@@ -133,6 +162,7 @@ class PlacementPlan:
     why: str | None = None
     """The reason why the goal is out of reach, if it is."""
     notes: tuple[str, ...] = ()
+    concentration: Concentration | None = None
 
     @property
     def moved_bytes(self) -> int:

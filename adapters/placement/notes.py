@@ -6,9 +6,15 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.placement.brokers import capacity_bytes, is_closed, is_measured
-from ktui.adapters.placement.disk_room import DiskRoom, bytes_at, volumes
-from ktui.adapters.placement.model import BalanceGoal, BrokerLayout, ClusterLayout, PartitionState
+from ktui.adapters.placement.brokers import disk_rooms, is_closed, is_measured
+from ktui.adapters.placement.disk_room import bytes_at, volumes
+from ktui.adapters.placement.model import (
+    DEFAULT_LIMIT,
+    BalanceGoal,
+    BrokerLayout,
+    ClusterLayout,
+    PartitionState,
+)
 
 _MAX_NAMED: Final = 8
 
@@ -39,6 +45,7 @@ def broker_notes(brokers: Sequence[BrokerLayout], limit: float) -> Iterator[str]
     """Yield the notes about brokers that cannot receive replicas, or whose disks are not fully known."""
     up = [broker for broker in brokers if broker.is_up]
     usable = [broker for broker in up if is_measured(broker) and not is_closed(broker)]
+    rooms = disk_rooms(usable, limit)
     yield from _note(
         "No replicas go to {}: down, fenced or shutting down.",
         (broker for broker in brokers if not broker.is_up),
@@ -48,15 +55,16 @@ def broker_notes(brokers: Sequence[BrokerLayout], limit: float) -> Iterator[str]
     )
     yield from _note(
         f"No replicas go to {{}}: disk usage is above the limit of {percent(limit)}.",
-        (
-            broker
-            for broker in usable
-            if not DiskRoom(broker.directories, limit, broker.arriving_bytes).fits(0)
-        ),
+        (broker for broker in usable if not rooms[broker.id].fits(0)),
     )
     yield from _note(
         "Disk sizes are unknown for {}. The plan assumes equal disks, and cannot check the limit there.",
-        (broker for broker in usable if capacity_bytes(broker) is None),
+        (broker for broker in usable if volumes(broker.directories) is None),
+    )
+    yield from _note(
+        "The capacity of {} is unknown: log directories with the same size and free space may or may not share a "
+        "disk. The plan assumes a capacity like that of the other brokers, and applies the limit as if they share one.",
+        (broker for broker in usable if broker.has_ambiguous_disks),
     )
     yield from _note(
         "A log directory is offline on {}. Only the online directories count.",
@@ -76,12 +84,7 @@ def balance_notes(layout: ClusterLayout, goal: BalanceGoal) -> Iterator[str]:
         (broker for broker in layout.brokers if broker.is_up and not is_measured(broker)),
     )
     yield from broker_notes(layout.brokers, goal.limit)
-    if (below := goal.below) is not None:
-        yield from _note(
-            f"One of several disks is more than {percent(below)} full on {{}}, and may stay so. The goal applies to "
-            "a broker's disks together.",
-            (broker for broker in layout.brokers if _has_disk_above(broker, below)),
-        )
+    yield from full_disk_notes(layout.brokers, min(goal.limit, goal.below or 1))
     staying = Counter[str]()
     for entry in layout.partitions:
         if entry.partition[0] in goal.excluded_topics:
@@ -97,15 +100,31 @@ def balance_notes(layout: ClusterLayout, goal: BalanceGoal) -> Iterator[str]:
         yield "Most partitions are empty. Balancing evens out bytes, so the replica counts may stay uneven."
 
 
-def _has_disk_above(broker: BrokerLayout, share: float) -> bool:
-    """Return whether a broker has several disks, of which at least one is fuller than this share."""
-    found = volumes(broker.directories) or ()
-    return len(found) > 1 and any(disk.used_bytes > bytes_at(share, disk.total_bytes) for disk in found)
+def full_disk_notes(brokers: Iterable[BrokerLayout], limit: float) -> Iterator[str]:
+    """Yield a note that names the full disks which a broker's total hides. Raising the limit does not silence it."""
+    limit = min(limit, DEFAULT_LIMIT)
+    full = [
+        (disk.used_bytes / disk.total_bytes, disk.paths[0], broker.id)
+        for broker in brokers
+        if len(found := volumes(broker.directories, broker.separate_paths) or ()) > 1
+        or broker.has_ambiguous_disks
+        for disk in found
+        if disk.used_bytes > bytes_at(limit, disk.total_bytes)
+    ]
+    if full:
+        names = [
+            f"{path} on broker {broker} ({used:.0%})" for used, path, broker in sorted(full, reverse=True)
+        ]
+        subject = "A log directory is" if len(full) == 1 else f"{len(full)} log directories are"
+        yield (
+            f"{subject} more than {percent(limit)} full, and may stay so: {name_some(names)}. The plan does not move "
+            "replicas between the directories of one broker."
+        )
 
 
 def _shares_volume(broker: BrokerLayout) -> bool:
-    found = volumes(broker.directories)
-    return found is not None and len(found) < sum(entry.error is None for entry in broker.directories)
+    found = volumes(broker.directories, broker.separate_paths) or ()
+    return not broker.has_ambiguous_disks and any(len(volume.paths) > 1 for volume in found)
 
 
 def _note(template: str, brokers: Iterable[BrokerLayout]) -> Iterator[str]:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterable
+from collections import defaultdict
+from collections.abc import Collection
 from typing import Final
 
 from ktui.adapters.placement.brokers import is_closed, is_measured
@@ -38,16 +38,18 @@ def explain_obstacle(placement: Placement, goal: BalanceGoal, mean: float, best:
     emptiest = min(placement.rooms, key=share.__getitem__, default=fullest)
     if share[emptiest] < _UNDERFILLED * mean:
         outcome = f"Broker {emptiest} stays {1 - share[emptiest] / mean:.0%} below the mean"
-        return f"{outcome}: {_why_blocked(best, goal, fullest, [emptiest])}"
+        return f"{outcome}: {_why_blocked(placement, best, goal, fullest, [emptiest])}"
     return _why_unknown(placement)
 
 
 def _why_unknown(placement: Placement) -> str | None:
     """Return why the goal cannot be confirmed although all measured brokers meet it, or None if it can."""
     unknown = [broker.id for broker in placement.layout.brokers if broker.is_up and not is_measured(broker)]
-    if not unknown:
-        return None
-    return f"The disk usage of {name_brokers(unknown)} is unknown, so the plan covers only the other brokers."
+    if unknown:
+        return f"The disk usage of {name_brokers(unknown)} is unknown, so the plan covers only the other brokers."
+    if ambiguous := [broker.id for broker in placement.layout.brokers if broker.has_ambiguous_disks]:
+        return f"The goal cannot be confirmed without the capacity of {name_brokers(ambiguous)}."
+    return None
 
 
 def _why_full(placement: Placement, best: Placement, goal: BalanceGoal, broker: int, wanted: float) -> str:
@@ -63,20 +65,14 @@ def _why_full(placement: Placement, best: Placement, goal: BalanceGoal, broker: 
             "unhealthy or already moving."
         )
     emptier = [other for other, share in placement.share.items() if share < wanted]
-    return _why_blocked(best, goal, broker, emptier)
+    return _why_blocked(placement, best, goal, broker, emptier)
 
 
-def _why_blocked(placement: Placement, goal: BalanceGoal, source: int, targets: Iterable[int]) -> str:
-    """Return the rule that keeps the source's replicas from the targets, judging by a sample of them."""
-    held = placement.movable[source]
-    sample = held[:: len(held) // _SAMPLED_REPLICAS + 1]
-    closed = {broker.id for broker in placement.layout.brokers if is_closed(broker)}
-    blocked: dict[str, Counter[int]] = {rule: Counter() for rule in ("limit", "excluded", "rack", "present")}
-    for target in set(targets) - closed:
-        gap = placement.share[source] * placement.capacity[target] - placement.load[target]
-        for size, partition in sample:
-            if size < gap and (rule := _blocking_rule(placement, partition, source, target)):
-                blocked[rule][target] += 1
+def _why_blocked(
+    placement: Placement, best: Placement, goal: BalanceGoal, source: int, targets: Collection[int]
+) -> str:
+    """Return the rule that keeps the source's replicas from the targets."""
+    blocked, planned = _blocked_targets(best, source, targets), _blocked_targets(placement, source, targets)
     if blocked["limit"]:
         return (
             f"more replicas would take {name_brokers(sorted(blocked['limit']))} above the limit of "
@@ -85,11 +81,33 @@ def _why_blocked(placement: Placement, goal: BalanceGoal, source: int, targets: 
         )
     if blocked["excluded"]:
         return f"only {name_brokers(sorted(goal.to_brokers))} may receive replicas."
-    if blocked["rack"]:
+    if blocked["spread"]:
+        racks = ", or reduce their rack spread" if blocked["rack"] else ""
+        crowded = name_brokers(sorted(blocked["spread"]))
+        return f"moving more replicas would put too much of one topic on {crowded}{racks}."
+    if planned[None]:
+        return f"the remaining moves would lower the fullest broker by less than {percent(TOLERANCE)}."
+    if blocked["rack"] or planned["rack"]:
         return "moving more replicas would reduce their rack spread."
-    if blocked["present"]:
+    if {rule for rule, brokers in planned.items() if brokers} == {"present"}:
         return "the emptier brokers already have replicas of the partitions that would fit."
-    return _TOO_COARSE if held else "none of the remaining replicas can move."
+    return _TOO_COARSE if placement.movable[source] else "none of the remaining replicas can move."
+
+
+def _blocked_targets(
+    placement: Placement, source: int, targets: Collection[int]
+) -> dict[str | None, set[int]]:
+    """Return the targets by the rule that keeps a replica from them (None if no rule does), judging by a sample."""
+    held = placement.movable[source]
+    sample = held[:: len(held) // _SAMPLED_REPLICAS + 1]
+    closed = {broker.id for broker in placement.layout.brokers if is_closed(broker)}
+    blocked: dict[str | None, set[int]] = defaultdict(set)
+    for target in set(targets) - closed:
+        gap = round(placement.share[source] * placement.capacity[target]) - placement.load[target]
+        for size, partition in sample:
+            if size < gap:
+                blocked[_blocking_rule(placement, partition, source, target)].add(target)
+    return blocked
 
 
 def _blocking_rule(placement: Placement, partition: int, source: int, target: int) -> str | None:
@@ -101,4 +119,6 @@ def _blocking_rule(placement: Placement, partition: int, source: int, target: in
         return "rack"
     if target not in placement.rooms:
         return "excluded"
-    return "limit" if placement.sizes[partition] > placement.largest[target] else None
+    if placement.sizes[partition] > placement.largest[target]:
+        return "limit"
+    return None if placement.spread.accepts(placement.spread.topics[partition], target) else "spread"

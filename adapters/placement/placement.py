@@ -10,6 +10,7 @@ from typing import NamedTuple
 from ktui.adapters.placement.brokers import Racks, assumed_capacities, is_measured, settled_bytes
 from ktui.adapters.placement.disk_room import DiskRoom
 from ktui.adapters.placement.model import ClusterLayout, Replicas
+from ktui.adapters.placement.spread import TopicSpread
 
 
 class Step(NamedTuple):
@@ -28,11 +29,14 @@ class Placement:
     leaves, because Kafka deletes the old replica only after the new one has caught up.
     """
 
-    def __init__(self, layout: ClusterLayout, rooms: Mapping[int, DiskRoom]) -> None:
+    def __init__(
+        self, layout: ClusterLayout, rooms: Mapping[int, DiskRoom], spread: TopicSpread | None = None
+    ) -> None:
         """Start from the layout, with nothing movable. Only the brokers in `rooms` can receive replicas."""
         measured = [broker for broker in layout.brokers if is_measured(broker)]
         self.layout = layout
         self.racks = Racks(layout.brokers)
+        self.spread = spread or TopicSpread(layout)
         self.sizes = [entry.size or 0 for entry in layout.partitions]
         self.origin = [entry.replicas for entry in layout.partitions]
         self.baseline = self.origin
@@ -57,6 +61,7 @@ class Placement:
         other.load, other.share, other.largest = dict(self.load), dict(self.share), dict(self.largest)
         other.movable = {broker: list(held) for broker, held in self.movable.items()}
         other.rooms = {broker: room.copy() for broker, room in self.rooms.items()}
+        other.spread = self.spread.copy()
         return other
 
     def allow_moving(self, partitions: Iterable[int], new_replicas_of: Collection[int] = ()) -> None:
@@ -74,6 +79,13 @@ class Placement:
                     movable[broker].append(entry)
 
     def can_move(self, partition: int, source: int, target: int) -> bool:
+        """Return whether a move is safe, and keeps the target within its share of the topic."""
+        if not self.is_safe_move(partition, source, target):
+            return False
+        is_return = target in self.baseline[partition] and target in self.origin[partition]
+        return self.spread.accepts(self.spread.topics[partition], target, is_return=is_return)
+
+    def is_safe_move(self, partition: int, source: int, target: int) -> bool:
         """Return whether the target can take the source's replica without losing rack spread or lacking room."""
         replicas, baseline = self.replicas[partition], self.baseline[partition]
         if target in replicas:
@@ -119,6 +131,7 @@ class Placement:
     def _arrive(self, partition: int, broker: int, path: str | None) -> None:
         size = self.sizes[partition]
         self.add_load(broker, size)
+        self.spread.count(partition, broker, 1)
         if broker not in self.origin[partition]:
             self.arrivals[partition, broker] = self.rooms[broker].take(size, path)
             self.largest[broker] = self.rooms[broker].largest
@@ -127,6 +140,7 @@ class Placement:
     def _leave(self, partition: int, broker: int) -> str | None:
         size = self.sizes[partition]
         self.add_load(broker, -size)
+        self.spread.count(partition, broker, -1)
         if broker in self.origin[partition]:
             return None
         path = self.arrivals.pop((partition, broker))

@@ -1,7 +1,8 @@
 """Plans the replicas that a drain or a new replication factor requires.
 
-A new replica goes to the rack that its partition uses least, and there to the broker with room whose disks end
-up emptiest. Replicas of negligible or unknown size go to the broker with the fewest replicas instead.
+A new replica goes to the rack that its partition uses least, and there to a broker with room that is within its
+share of the topic. Among those, it goes to the one whose disks end up emptiest, or, if its size is negligible or
+unknown, to the one with the fewest replicas.
 """
 
 from __future__ import annotations
@@ -15,9 +16,18 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.brokers import disk_rooms
+from ktui.adapters.placement.jbod import identify_disks
 from ktui.adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PartitionState, PlacementPlan
-from ktui.adapters.placement.notes import broker_notes, count_partitions, name_brokers, name_some, percent
+from ktui.adapters.placement.notes import (
+    broker_notes,
+    count_partitions,
+    full_disk_notes,
+    name_brokers,
+    name_some,
+    percent,
+)
 from ktui.adapters.placement.placement import Placement
+from ktui.adapters.placement.respread import respread
 from ktui.adapters.placement.result import build_plan
 from ktui.adapters.placement.search import (
     AIM,
@@ -28,6 +38,7 @@ from ktui.adapters.placement.search import (
     fullest_share,
     lower_fullest,
 )
+from ktui.adapters.placement.spread import TopicSpread
 
 _DRAIN_OVERHEAD: Final = 0.2
 """The bytes that a drain may copy to make room, as a share of the bytes that it must copy."""
@@ -55,8 +66,9 @@ def plan_drain(
     """
     if all(other.id != broker for other in layout.brokers):
         raise ConfigError(f"Broker {broker} does not exist in this cluster.")
+    layout = identify_disks(layout)
     others = [other for other in layout.brokers if other.id != broker]
-    placer = _Placer(Placement(layout, disk_rooms(others, limit)), limit)
+    placer = _Placer(Placement(layout, disk_rooms(others, limit), TopicSpread(layout, broker)), limit)
     chosen = _indexes(layout, selected)
     vacancies = [_Vacancy(index, broker) for index in chosen if broker in layout.partitions[index].replicas]
     _check_enough_brokers(placer.placement, vacancies, broker)
@@ -71,7 +83,13 @@ def plan_drain(
     ]
     placer.fill(vacancies, bystanders)
     plan = build_plan(
-        placer.placement, (*layout.notes, *broker_notes(others, limit), *placer.notes(vacancies))
+        placer.placement,
+        (
+            *layout.notes,
+            *broker_notes(others, limit),
+            *placer.notes(vacancies),
+            *full_disk_notes(layout.brokers, limit),
+        ),
     )
     return _with_overhead_note(plan, broker)
 
@@ -91,16 +109,20 @@ def plan_replication_factor(
         raise ConfigError(
             f"Replication factor {factor} must be between 1 and the number of brokers that are up ({up})."
         )
-    placer = _Placer(Placement(layout, disk_rooms(layout.brokers, limit)), limit)
+    layout, chosen = identify_disks(layout), _indexes(layout, selected)
+    spread = TopicSpread(layout, factors=dict.fromkeys(chosen, factor))
+    placer = _Placer(Placement(layout, disk_rooms(layout.brokers, limit), spread), limit)
     vacancies: list[_Vacancy] = []
-    for index in _indexes(layout, selected):
+    for index in chosen:
         current = len(layout.partitions[index].replicas)
         for _ in range(current - factor):
             placer.remove_one(index)
         vacancies += [_Vacancy(index, None)] * (factor - current)
     placer.fill(vacancies, ())
     notes = (*layout.notes, *broker_notes(layout.brokers, limit), *placer.notes(vacancies))
-    return build_plan(placer.placement, notes if vacancies else ())
+    return build_plan(
+        placer.placement, (*(notes if vacancies else ()), *full_disk_notes(layout.brokers, limit))
+    )
 
 
 def _indexes(layout: ClusterLayout, selected: Collection[TopicPartition] | None) -> list[int]:
@@ -150,6 +172,7 @@ class _Placer:
                 racks.count(placement.racks.of(broker)),
                 broker != replicas[0],
                 broker not in placement.rooms,
+                round(placement.spread.surplus(placement.spread.topics[partition], broker)),
                 placement.share.get(broker, 0) if is_sized else 0,
                 self._counts[broker],
                 broker,
@@ -174,6 +197,7 @@ class _Placer:
             self._refine({vacancy.partition for vacancy in ordered[:significant]}, bystanders, unrelated)
         for vacancy in ordered[significant:]:
             self._place(vacancy, by_size=False)
+        respread(self.placement)
 
     def notes(self, vacancies: Sequence[_Vacancy]) -> Iterator[str]:
         """Yield the notes about the partitions that got a new replica."""
@@ -211,13 +235,16 @@ class _Placer:
         if replaces is not None:
             allowed = max(allowed, used[placement.racks.of(replaces)])
         eligible = [broker for broker, others in crowding.items() if others <= allowed]
+        topic = placement.spread.topics[partition]
+        held, caps = placement.spread.counts(topic), placement.spread.caps(topic)
 
-        def rank(broker: int) -> tuple[int, bool, float, int, int]:
+        def rank(broker: int) -> tuple[int, bool, int, float, int, int]:
             is_measured = broker in placement.load
             share = (
                 (placement.load[broker] + size) / placement.capacity[broker] if by_size and is_measured else 0
             )
-            return crowding[broker], not is_measured, share, self._counts[broker], broker
+            excess = held.get(broker, 0) + 1 - caps[broker]
+            return crowding[broker], not is_measured, max(excess, 0), share, self._counts[broker], broker
 
         target = min(
             (broker for broker in eligible if size <= placement.largest[broker]), key=rank, default=None

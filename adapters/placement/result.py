@@ -3,48 +3,42 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
-from math import ceil
-from typing import Final
+from collections.abc import Iterable, Iterator, Mapping
 
 from ktui.adapters.placement.brokers import capacity_bytes, other_bytes, settled_bytes
+from ktui.adapters.placement.concentration import measure_concentration, rack_notes, spread_notes
+from ktui.adapters.placement.leaders import Leaders
 from ktui.adapters.placement.model import BrokerUsage, Move, PlacementPlan, Replicas
 from ktui.adapters.placement.placement import Placement
 
-_LEADER_TOLERANCE: Final = 1.1
-"""The multiple of the mean number of preferred leaders up to which a broker takes over those of moved replicas."""
 
-
-def build_plan(placement: Placement, notes: Iterable[str], why: str | None = None) -> PlacementPlan:
-    """Build the plan that leads from the layout to this placement."""
-    moves = tuple(_moves(placement))
-    return PlacementPlan(moves, tuple(_usages(placement, moves)), why is None, why, tuple(notes))
-
-
-def _moves(placement: Placement) -> Iterator[Move]:
-    """Yield the move of each partition whose brokers have changed.
-
-    A new replica takes the position of the one that it replaces. It only gives up the first position if its
-    broker would have too many preferred leaders, and an in-sync replica that stays has fewer.
-    """
-    partitions = placement.layout.partitions
+def build_plan(
+    placement: Placement, notes: Iterable[str], why: str | None = None, *, covers_all_topics: bool = False
+) -> PlacementPlan:
+    """Build the plan that leads from the layout to this placement. It reports on the moved topics, or on all."""
     changed = {
-        index: _in_original_order(entry.replicas, replicas)
-        for index, (entry, replicas) in enumerate(zip(partitions, placement.replicas, strict=True))
-        if replicas is not entry.replicas and set(replicas) != set(entry.replicas)
+        index: _in_original_order(before, after)
+        for index, (before, after) in enumerate(zip(placement.origin, placement.replicas, strict=True))
+        if after is not before and set(after) != set(before)
     }
-    leaders = Counter(changed.get(index, entry.replicas)[0] for index, entry in enumerate(partitions))
-    most = ceil(_LEADER_TOLERANCE * len(partitions) / max(1, len(placement.rooms.keys() | leaders.keys())))
+    leaders = Leaders(placement, changed)
+    moves = tuple(_moves(placement, changed, leaders))
+    topics = set(placement.spread.partitions) if covers_all_topics else {move.partition[0] for move in moves}
+    return PlacementPlan(
+        moves,
+        tuple(_usages(placement, moves, leaders)),
+        why is None,
+        why,
+        (*notes, *rack_notes(placement, topics), *spread_notes(placement), *leaders.notes()),
+        measure_concentration(placement, topics),
+    )
+
+
+def _moves(placement: Placement, changed: Mapping[int, Replicas], leaders: Leaders) -> Iterator[Move]:
     for index, after in changed.items():
-        entry, first = partitions[index], after[0]
-        if first not in entry.replicas and leaders[first] > most:
-            staying = (broker for broker in after if broker in entry.isr and broker in placement.load)
-            other = min(staying, key=leaders.__getitem__, default=first)
-            if leaders[other] + 1 < leaders[first]:
-                leaders.update({first: -1, other: 1})
-                after = tuple({first: other, other: first}.get(broker, broker) for broker in after)
+        entry = placement.layout.partitions[index]
         paths = {broker: path for broker in after if (path := placement.arrivals.get((index, broker)))}
-        yield Move(entry.partition, entry.replicas, after, entry.size, paths)
+        yield Move(entry.partition, entry.replicas, leaders.ordered(index, after), entry.size, paths)
 
 
 def _in_original_order(before: Replicas, after: Replicas) -> Replicas:
@@ -54,7 +48,7 @@ def _in_original_order(before: Replicas, after: Replicas) -> Replicas:
     return (*(broker for broker in filled if broker is not None), *new)
 
 
-def _usages(placement: Placement, moves: Iterable[Move]) -> Iterator[BrokerUsage]:
+def _usages(placement: Placement, moves: Iterable[Move], leaders: Leaders) -> Iterator[BrokerUsage]:
     received, removed = Counter[int](), Counter[int]()
     for move in moves:
         for broker_id in move.added:
@@ -72,4 +66,6 @@ def _usages(placement: Placement, moves: Iterable[Move]) -> Iterator[BrokerUsage
                 max(0, settled_bytes(broker) - removed[broker.id]) + received[broker.id],
                 capacity_bytes(broker),
                 other_bytes(broker),
+                leaders.before[broker.id],
+                leaders.after[broker.id],
             )

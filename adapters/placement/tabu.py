@@ -62,12 +62,32 @@ class TabuSearch:
 
     def relieve(self, source: int, caps: Caps) -> None:
         """Make the move off a broker that leaves the fewest bytes above the caps, if any move is allowed."""
+        placement, spread = self._placement, self._placement.spread
+        sample = self._sample(source, placement.load[source] - caps[source])
+        step = self._best_step(source, sample, caps, may_trade=True)
+        if step is None:
+            return
+        is_trade = not placement.can_move(step.partition, source, step.target)
+        self._take(step)
+        if is_trade:
+            topic, held = spread.topics[step.partition], placement.movable[step.target]
+            others = [
+                entry for entry in held if spread.topics[entry[1]] == topic and entry[1] != step.partition
+            ]
+            if (second := self._best_step(step.target, others, caps, may_trade=False)) is None:
+                placement.move(self._undo.pop())
+            else:
+                self._take(second)
+
+    def _best_step(
+        self, source: int, replicas: list[tuple[int, int]], caps: Caps, *, may_trade: bool
+    ) -> Step | None:
         placement, load = self._placement, self._placement.load
         excess = load[source] - caps[source]
         targets = sorted(load, key=lambda broker: load[broker] - caps[broker])
         best, best_score = None, inf
-        for size, partition in self._sample(source, excess):
-            allowed = (target for target in targets if self._is_allowed(partition, source, target))
+        for size, partition in replicas:
+            allowed = (target for target in targets if self._is_allowed(partition, source, target, may_trade))
             for target in islice(allowed, _TARGETS_PER_REPLICA):
                 origin = placement.origin[partition]
                 cost = size * ((target not in origin) - (source not in origin))
@@ -76,8 +96,7 @@ class TabuSearch:
                 score += _NOISE * size * self._random.random()
                 if score < best_score and placement.cost + cost <= self._max_cost:
                     best, best_score = Step(partition, source, target), score
-        if best is not None:
-            self._take(best)
+        return best
 
     def relieve_any(self, caps: Caps) -> bool:
         """Relieve one of the brokers that are above their caps. Returns False if there is none."""
@@ -98,9 +117,19 @@ class TabuSearch:
         self._undo.append(self._placement.move(step))
         self._tabu_until[step.partition, step.source] = self._steps + self._random.randint(*_TABU_STEPS)
 
-    def _is_allowed(self, partition: int, source: int, target: int) -> bool:
-        is_tabu = self._tabu_until.get((partition, target), 0) > self._steps
-        return not is_tabu and self._placement.can_move(partition, source, target)
+    def _is_allowed(self, partition: int, source: int, target: int, may_trade: bool) -> bool:
+        """Return whether a move is allowed. In a trade, a target at its share of the topic gives up another replica.
+
+        Only brokers with few replicas need trades, since the others can take a different topic.
+        """
+        placement, spread = self._placement, self._placement.spread
+        if self._tabu_until.get((partition, target), 0) > self._steps:
+            return False
+        if may_trade and len(placement.movable[target]) <= _REPLICAS_PER_STEP:
+            topic = spread.topics[partition]
+            if spread.counts(topic).get(target, 0) == spread.caps(topic).get(target):
+                return placement.is_safe_move(partition, source, target)
+        return placement.can_move(partition, source, target)
 
     def _sample(self, source: int, excess: float) -> list[tuple[int, int]]:
         """Return the replicas to consider: half of them closest in size to the excess, and half at random."""
@@ -115,5 +144,9 @@ class TabuSearch:
 def ways_back(placement: Placement, partition: int, broker: int) -> Iterator[Step]:
     """Yield the steps that return a new replica to a broker that had the partition at the start."""
     for home in placement.origin[partition]:
-        if home in placement.load and placement.can_move(partition, broker, home):
+        if (
+            home in placement.baseline[partition]
+            and home in placement.load
+            and placement.can_move(partition, broker, home)
+        ):
             yield Step(partition, broker, home)

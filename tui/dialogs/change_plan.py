@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
-from ktui.tui.text.disk_chart import disk_chart
+from ktui.tui.text.disk_chart import concentration_lines, disk_chart
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
@@ -41,7 +41,7 @@ def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, wi
     yield from refusal_lines(plan)
     facts = [line(safe(fact)) for fact in plan.facts]
     warnings = list(warning_lines(plan))
-    chart = disk_chart(plan.disks, plan.disk_limit, width)
+    chart = (*disk_chart(plan.disks, plan.disk_limit, width), *concentration_lines(plan.concentration))
     # A long list of facts would push the rest off the screen.
     is_short = len(facts) <= _MAX_FACTS_BEFORE_WARNINGS
     yield from (*facts, *warnings, *chart) if is_short else (*warnings, *chart, *facts)

@@ -1,4 +1,4 @@
-"""Draws each broker's disks before a plan, at their peak and afterwards, for the console and the command line."""
+"""Draws each broker's disks and leaders before and after a plan, for the console and the command line."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final
 
-from ktui.adapters.placement.model import BrokerUsage
-from ktui.tui.text.formats import UNKNOWN, first_few, size
+from ktui.adapters.placement.model import BrokerUsage, Concentration
+from ktui.tui.text.formats import UNKNOWN, counted, first_few, size
+from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from ktui.widgets.text.fitting import cell_width
 
@@ -48,19 +49,53 @@ def disk_chart(brokers: Sequence[BrokerUsage], limit: float, width: int) -> tupl
     has_sizes = any(usage.capacity_bytes for usage in brokers)
     name_width = max(len("BROKER"), *(len(str(usage.broker)) for usage in brokers))
     figure_width = 12 if has_sizes else 8
-    bar_width = min(_MAX_BAR_WIDTH, max(_MIN_BAR_WIDTH, width - name_width - 2 - len(_STAGES) * figure_width))
+    leaders_title, *leaders = _leaders_column(ordered)
+    free_width = width - name_width - 2 - len(_STAGES) * figure_width - len(leaders_title)
+    bar_width = min(_MAX_BAR_WIDTH, max(_MIN_BAR_WIDTH, free_width))
     largest = max(usage.peak_bytes for usage in brokers)
     bars = [_bar(usage, limit, bar_width, largest) for usage in ordered]
     titles = "".join(
         f"{stage} ".rjust(figure_width) if has_sizes else stage.rjust(figure_width) for stage in _STAGES
     )
-    header = f"{'BROKER':>{name_width}}  {'DISK' if has_sizes else 'DATA':<{bar_width}}{titles}"
+    header = (
+        f"{'BROKER':>{name_width}}  {'DISK' if has_sizes else 'DATA':<{bar_width}}{titles}{leaders_title}"
+    )
     rows = (
-        line(f"{usage.broker:>{name_width}}  ", *_merge(bar), *_figures(usage, limit, has_sizes=has_sizes))
-        for usage, bar in zip(ordered, bars, strict=True)
+        line(
+            f"{usage.broker:>{name_width}}  ", *_merge(bar), *_figures(usage, limit, has_sizes=has_sizes), led
+        )
+        for usage, bar, led in zip(ordered, bars, leaders, strict=True)
     )
     legend = (*_legend({cell for bar in bars for cell in bar}, limit, width), *_scale_note(brokers))
     return (*(legend if is_long else ()), line(TextRun(header, Tone.TITLE)), *rows, *legend)
+
+
+def concentration_lines(concentration: Concentration | None) -> tuple[Line, ...]:
+    """Describe the most concentrated topic before and after a plan."""
+    if concentration is None:
+        return ()
+    before, after = concentration.before, concentration.after
+    stages = {"unchanged": before} if before == after else {"before": before, "after ": after}
+    rows = (
+        line(
+            TextRun(f"{stage}  ", Tone.MUTED),
+            f"{safe(share.topic)}: {share.replicas:,} of {counted(share.total_replicas, 'replica')} "
+            f"on broker {share.broker}",
+            TextRun(f", fair share {share.fair_replicas:,}", Tone.MUTED),
+        )
+        for stage, share in stages.items()
+    )
+    return (line(TextRun("MOST CONCENTRATED TOPIC", Tone.TITLE)), *rows)
+
+
+def _leaders_column(brokers: Sequence[BrokerUsage]) -> list[str]:
+    """Return the title and the cells for preferred leaders, which are all empty unless those were counted."""
+    if any(usage.before_leaders is None for usage in brokers):
+        return [""] * (len(brokers) + 1)
+    digits = max(len(str(usage.after_leaders)) for usage in brokers)
+    cells = ["LEADERS", *(f"{usage.before_leaders} → {usage.after_leaders:>{digits}}" for usage in brokers)]
+    width = max(map(len, cells)) + 1
+    return [cell.rjust(width) for cell in cells]
 
 
 def _bar(usage: BrokerUsage, limit: float, width: int, largest: int) -> list[TextRun]:

@@ -77,7 +77,7 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
     done = "balanced"
     reads_snapshot = True
     fields = (*GOAL_FIELDS, *PACE_FIELDS)
-    intro = "Moves as few bytes as possible. You can review the plan first."
+    intro = "Evens out disks and keeps topics spread. You can review the plan first."
 
     def build_change(self, values: Values) -> BalanceDisks:
         settings = RequestedSettings.from_values(values).over(DEFAULT_SETTINGS)
@@ -116,6 +116,7 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
             refusals=refusals,
             disks=placement.brokers,
             disk_limit=change.settings.limit,
+            concentration=placement.concentration,
         )
 
     def parameters(self, plan: ChangePlan, change: BalanceDisks) -> Mapping[str, object]:
@@ -183,6 +184,6 @@ def _facts(change: BalanceDisks, placement: PlacementPlan) -> Iterator[str]:
         yield "Nothing to move: no worthwhile move gets closer to the goal."
     elif change.below is not None:
         scope = "shown" if all(usage.capacity_bytes for usage in placement.brokers) else "of known size"
-        yield f"Nothing to move: no disk {scope} is more than {100 * change.below:g}% full."
+        yield f"Nothing to move: no broker {scope} is more than {100 * change.below:g}% full in total."
     else:
         yield "Nothing to move: the brokers shown are balanced."

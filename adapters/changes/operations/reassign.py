@@ -243,6 +243,7 @@ class ReassignOperation(Operation[Reassign]):
             ),
             refusals=() if change.ignores_min_isr else refusals,
             disks=() if change.placement is None else change.placement.brokers,
+            concentration=None if change.placement is None else change.placement.concentration,
         )
 
     def parameters(self, plan: ChangePlan, change: Reassign) -> Mapping[str, object]:

@@ -143,7 +143,9 @@ def _broker_layout(broker: Broker, report: LogDirs | None, arriving: int, leavin
             stored += copied
             arriving += max(0, current - copied)
             leaving += current
-    return BrokerLayout(broker.id, broker.rack, is_up, report.directories, stored, arriving, leaving)
+    return BrokerLayout(
+        broker.id, broker.rack, is_up, report.directories, stored, arriving, leaving, report.directory_bytes
+    )
 
 
 def _hidden_topics_note(snapshot: ClusterSnapshot, reports: Mapping[int, LogDirs]) -> Iterator[str]:

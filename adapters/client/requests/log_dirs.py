@@ -51,6 +51,8 @@ class LogDirs:
     """The bytes that the future replicas have copied so far, by topic and partition index."""
     occupied_paths: frozenset[str] = field(default=frozenset(), compare=False)
     """The directories that hold at least one of the requested replicas."""
+    directory_bytes: Mapping[str, int] = field(default_factory=dict, compare=False)
+    """The bytes of the requested replicas, including future ones, in each directory that holds any."""
 
 
 async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] | None = None) -> LogDirs:
@@ -78,41 +80,40 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
         directories: list[LogDirUsage] = []
         sizes: ReplicaSizes = {}
         future: ReplicaSizes = {}
-        occupied: set[str] = set()
+        occupied: dict[str, int] = {}
         for _ in range(wire.array_length(item_bytes=4)):
-            directory, is_occupied = yield from _read_directory(wire, version, sizes, future, pace)
+            directory, held = yield from _read_directory(wire, version, sizes, future, pace)
             directories.append(directory)
-            if is_occupied:
-                occupied.add(directory.path)
+            if held:
+                occupied[directory.path] = sum(held)
         wire.tags()
         wire.end_response()
     raise_for_code(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
     if not directories:
         # A broker always has a directory. Before version 3, an empty list means a missing permission.
         raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
-    return LogDirs(tuple(directories), sizes, len(data), future, frozenset(occupied))
+    return LogDirs(tuple(directories), sizes, len(data), future, frozenset(occupied), occupied)
 
 
 def _read_directory(
     wire: WireReader, version: int, sizes: ReplicaSizes, future: ReplicaSizes, pace: StepTimer
-) -> Steps[tuple[LogDirUsage, bool]]:
-    """Incrementally read a log directory's replicas into `sizes` or `future`. Return it, and whether it has any."""
+) -> Steps[tuple[LogDirUsage, list[int]]]:
+    """Incrementally read a log directory's replicas into `sizes` or `future`. Return it, and their sizes."""
     code = wire.int16()
     path = wire.string()
     remaining = wire.array_length(item_bytes=3)
-    is_occupied = False
+    held: list[int] = []
     while remaining:
         if pace.is_over():
             yield
             pace.restart()
-        if count := _read_single_replicas(wire, min(remaining, _TOPICS_PER_STEP), sizes):
+        if count := _read_single_replicas(wire, min(remaining, _TOPICS_PER_STEP), sizes, held):
             remaining -= count
-            is_occupied = True
             continue
         remaining -= 1
         topic = wire.string()
         rows = _read_replicas(wire)
-        is_occupied = is_occupied or bool(rows)
+        held += [row[1] for row in rows]
         replicas = {row[0]: row[1] for row in rows if not row[3]}
         if replicas:
             sizes.setdefault(topic, {}).update(replicas)
@@ -133,10 +134,10 @@ def _read_directory(
         usable if usable >= 0 else None,
         is_cordoned,
     )
-    return usage, is_occupied
+    return usage, held
 
 
-def _read_single_replicas(wire: WireReader, limit: int, sizes: ReplicaSizes) -> int:
+def _read_single_replicas(wire: WireReader, limit: int, sizes: ReplicaSizes, held: list[int]) -> int:
     """Read up to `limit` topics of the most common shape, and return their number.
 
     With many brokers, most topics have one replica on a broker. The shape also has a short name and no tagged
@@ -152,6 +153,7 @@ def _read_single_replicas(wire: WireReader, limit: int, sizes: ReplicaSizes) -> 
         if array_length != 2 or flags != b"\0\0\0":  # A compact array stores its length plus one.
             break
         sizes.setdefault(data[at + 1 : name_end].decode(), {})[index] = size
+        held.append(size)
         at, count = name_end + _SINGLE_REPLICA.size, count + 1
     wire.position = at
     return count

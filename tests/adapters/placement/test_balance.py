@@ -71,6 +71,12 @@ def test_cases_with_a_proven_best_plan(
         (LOPSIDED, BalanceGoal(excluded_topics=frozenset({"t"})), "cannot move, such as protected"),
         (LOPSIDED, BalanceGoal(below=0.01), "the disks are 2% full on average"),
         (build([(10, (1, 2))] * 4, {1: 100, 2: 200}), EVEN, "already have replicas"),
+        (parse("200@1,2 200@1,2 5@1,2 8@1,3 280@3", 3), EVEN, "by less than 5%"),
+        (
+            parse("100@1 " * 4 + "1@2 " * 8, 2),
+            BalanceGoal(to_brokers=frozenset({2})),
+            "too much of one topic on broker 2",
+        ),
     ],
 )
 def test_a_goal_that_is_out_of_reach_names_the_cause(
@@ -136,14 +142,6 @@ def test_below_relieves_the_other_brokers_if_one_cannot_get_there() -> None:
     assert (after_bytes(plan), plan.reachable) == ([90, 50, 34], False)
 
 
-def test_below_names_a_full_disk_that_the_brokers_other_disks_hide() -> None:
-    disks = disk(1_000, 950, "/a"), disk(1_000, 0, "/b")
-    layout = with_broker(parse("10@1 " * 95, 2), 1, directories=disks)
-    (note,) = plan_balance(layout, BalanceGoal(below=0.8)).notes
-    assert note.startswith("One of several disks is more than 80% full on broker 1")
-    assert not plan_balance(layout, BalanceGoal(below=0.95)).notes
-
-
 def test_only_the_named_brokers_receive_replicas() -> None:
     assert after_bytes(plan_balance(LOPSIDED, BalanceGoal(to_brokers=frozenset({3})))) == [30, 0, 30]
 
@@ -182,14 +180,6 @@ def test_each_replica_fits_one_directory_which_the_move_names() -> None:
     layout = parse("60@1 60@1 30@1 25@1", 2, 200)
     plan = plan_balance(with_broker(layout, 2, directories=(disk(60, 0, "/a"), disk(50, 0, "/b"))), EVEN)
     assert {move.size: move.log_dirs for move in plan.moves} == {30: {2: "/a"}, 25: {2: "/b"}}
-
-
-def test_directories_on_one_volume_count_once() -> None:
-    plan = plan_balance(
-        with_broker(LOPSIDED, 3, directories=(disk(1_000, 0, "/a"), disk(1_000, 0, "/b"))), EVEN
-    )
-    assert (after_bytes(plan), plan.brokers[2].capacity_bytes) == ([20, 20, 20], 1_000)
-    assert "count as one disk" in plan.notes[0]
 
 
 def test_unknown_disks_are_assumed_equal() -> None:

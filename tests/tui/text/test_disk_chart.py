@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.placement.model import BrokerUsage
-from ktui.tui.text.disk_chart import disk_chart
+from ktui.adapters.placement.model import BrokerUsage, Concentration, TopicShare
+from ktui.tui.text.disk_chart import concentration_lines, disk_chart
 from ktui.widgets.text.ascii_symbols import TABLE
 from ktui.widgets.text.cells import plain
 
@@ -64,3 +65,19 @@ def test_a_hundred_brokers_fit_and_the_largest_changes_come_first(width: int, li
     assert all(row.isascii() and len(row) <= width for row in rows)
     assert len({row.index("|") for row in rows}) == 1
     assert lines[0].startswith("# stays")
+
+
+def test_leaders_take_their_width_from_the_bars() -> None:
+    old = replace(usage(1, 80, 80, 40), before_leaders=2080, after_leaders=1100)
+    new = replace(usage(2, 0, 40, 40), before_leaders=0, after_leaders=980)
+    rows = draw([old, new], 71)[:3]
+    assert [row[-11:] for row in rows] == ["    LEADERS", "2080 > 1100", "   0 >  980"]
+    assert set(map(len, rows)) == {71}
+
+
+def test_the_most_concentrated_topic_is_shown_before_and_after() -> None:
+    before, after = TopicShare("clicks", 1, 24, 144, 16), TopicShare("orders", 7, 5, 36, 4)
+    assert [*map(plain, concentration_lines(Concentration(before, after)))][1:] == [
+        "before  clicks: 24 of 144 replicas on broker 1, fair share 16",
+        "after   orders: 5 of 36 replicas on broker 7, fair share 4",
+    ]

@@ -66,7 +66,8 @@ async def test_a_balance_is_drawn_and_runs_behind_the_reassignments_screen(exit_
     cluster.stall()
     async with on_brokers(cluster) as ui:
         await open_plan(ui, "Moves 3 partitions")
-        assert ui.line_with("++++").split()[-7:-1] == ["0", "0%", "2.9K", "38%", "2.9K", "38%"]
+        assert ui.line_with("++++").split()[-10:-2] == ["0", "0%", "2.9K", "38%", "2.9K", "38%", "0", "→"]
+        assert "orders: 2 of 6 replicas on broker" in ui.text
         assert "limit 85%" in ui.text
         await confirm(ui)
         await ui.until(lambda: not ui.app.has_dialog and ui.app.page_stack.here.screen == "moves")

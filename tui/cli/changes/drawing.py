@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.printing import print_lines
-from ktui.tui.text.disk_chart import disk_chart
+from ktui.tui.text.disk_chart import concentration_lines, disk_chart
 from ktui.tui.tty.charset import Charset, detect_charset
 from ktui.widgets.text.ascii_symbols import TABLE
 from ktui.widgets.text.cells import Line
@@ -17,6 +17,7 @@ from ktui.widgets.text.cells import Line
 def print_disk_chart(plan: ChangePlan) -> None:
     """Print each broker's disks before, during and after the plan, if the plan forecasts them."""
     print_drawing(disk_chart(plan.disks, plan.disk_limit, shutil.get_terminal_size().columns - 1))
+    print_drawing(concentration_lines(plan.concentration))
 
 
 def print_drawing(lines: Iterable[Line]) -> None:

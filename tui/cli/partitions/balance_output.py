@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
@@ -52,6 +53,9 @@ def plan_document(change: BalanceDisks | ResumeBalance | CancelBalance) -> dict[
         "throttle": throttle,
         "estimated_s": None if seconds is None else round(seconds, 1),
         "notes": () if placement is None else placement.notes,
+        "most_concentrated_topic": asdict(placement.concentration)
+        if placement and placement.concentration
+        else None,
     }
 
 
@@ -64,6 +68,8 @@ def _broker_document(usage: BrokerUsage) -> dict[str, object]:
         "after_bytes": usage.after_bytes,
         "capacity_bytes": usage.capacity_bytes,
         "other_bytes": usage.other_bytes,
+        "before_leaders": usage.before_leaders,
+        "after_leaders": usage.after_leaders,
     }
 
 

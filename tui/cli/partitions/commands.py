@@ -76,7 +76,7 @@ balance = ChangeCommand(
     "balance-disks",
     """Balance disk usage across brokers, or fill a new broker.
 
-    The plan moves as few bytes as possible, keeps the rack spread, and draws each disk before, at its peak and after.
+    The plan keeps racks, topics and leaders spread, and draws each disk before, at its peak and after.
     This is a dry run unless you add --execute.
 
     The moves run throttled and a few at a time, so keep ktui running. If it stops, continue with --resume.

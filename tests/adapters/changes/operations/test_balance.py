@@ -36,7 +36,8 @@ async def test_protected_topics_stay_and_the_others_move() -> None:
     assert any("3 in protected topics" in warning for warning in plan.warnings)
     assert (await executor.apply(plan, typed="yes")).is_done
     assert {topic for topic, _ in cluster.started} == {"payments"}
-    assert cluster.replica_counts() == [3, 3, 3, 3]
+    # A third replica would give the new broker twice its share of the one topic that may move.
+    assert sorted(cluster.replica_counts()) == [2, 3, 3, 4]
 
 
 async def test_the_guard_still_checks_each_moved_topic() -> None:

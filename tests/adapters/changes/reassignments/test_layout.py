@@ -91,7 +91,8 @@ async def test_a_drain_is_planned_by_count_without_describe_on_cluster(little: L
 
 async def test_a_request_plans_only_the_selected_partitions(little: LittleCluster) -> None:
     plan = await ReassignmentRequest({"orders": (1,)}, factor=3).plan(little.admin, ORDERS, 5)
-    assert [(move.partition, move.after) for move in plan.moves] == [(("orders", 1), (1, 2, 3))]
+    # Broker 1 leads the other partition too, so the new replica takes over this one.
+    assert [(move.partition, move.after) for move in plan.moves] == [(("orders", 1), (3, 1, 2))]
     with pytest.raises(RequestError, match="Topic nobody does not exist"):
         await ReassignmentRequest(("nobody",), factor=3).plan(little.admin, ORDERS, 5)
 

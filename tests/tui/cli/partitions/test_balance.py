@@ -88,7 +88,8 @@ def test_the_plan_is_drawn_and_nothing_is_changed(
     out, err = capsys.readouterr()
     assert out.isascii()
     assert max(map(len, out.splitlines())) < 80
-    assert "     4  +++++++++++++................|.....     0   0%   2.9K  38%   2.9K  38%" in out
+    assert "     4  ++++++++++............|....     0   0%   2.9K  38%   2.9K  38%    0 > " in out
+    assert "orders: 2 of 6 replicas on broker" in out
     assert "Takes about 1 s at 50 MB/s per broker" in out
     assert "nothing was changed" in err
     assert "\r" not in err
@@ -103,6 +104,9 @@ def test_the_json_and_the_saved_file_hold_the_same_moves(
     plan = json.loads(capsys.readouterr().out)
     stages = [[one[f"{stage}_bytes"] for stage in ("before", "peak", "after")] for one in plan["brokers"]]
     assert stages == [[4_000, 4_000, 3_000]] * 3 + [[0, 3_000, 3_000]]
+    assert [one["before_leaders"] for one in plan["brokers"]] == [2, 2, 2, 0]
+    assert sorted(one["after_leaders"] for one in plan["brokers"]) == [1, 1, 2, 2]
+    assert plan["most_concentrated_topic"]["after"]["replicas"] == 2
     assert (plan["moved_bytes"], plan["reachable"], plan["why"], plan["estimated_s"]) == (
         3_000,
         True,

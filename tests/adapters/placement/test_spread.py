@@ -1,0 +1,134 @@
+"""Topic spread, leaders and racks in every kind of plan, on seeded realistic clusters and in known cases."""
+
+from __future__ import annotations
+
+from collections import Counter
+from math import ceil
+from random import Random
+
+import pytest
+
+from ktui.adapters.placement.balance import plan_balance
+from ktui.adapters.placement.model import BalanceGoal, PlacementPlan
+from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
+from tests.adapters.placement.layouts import after_bytes, applied, disk, parse, with_broker
+from tests.adapters.placement.realistic import GB, Cluster, random_cluster, topic
+
+EVEN = BalanceGoal()
+SEEDS = [seed if 0 < seed <= 8 else pytest.param(seed, marks=pytest.mark.matrix) for seed in range(60)]
+
+
+def check_spread(before: Cluster, plan: PlacementPlan, drained: int | None = None) -> Cluster:
+    """Check the plan's leader counts, and that only racks take a broker above its share. Return the result."""
+    after = before.after(plan)
+    brokers = set(range(1, after.brokers + 1)) - {drained}
+    counts, totals = after.replicas(), Counter[str]()
+    for (name, _), count in counts.items():
+        totals[name] += count
+    is_forced = False
+    for move in plan.moves:
+        name = move.partition[0]
+        cap = ceil(1.25 * totals[name] / len(brokers))
+        for broker in (broker for broker in move.added if counts[name, broker] > cap):
+            is_forced = True
+            assert after.racks, move
+            rack_mates = {other for other in brokers if not (other - broker) % after.racks}
+            assert all(counts[name, other] >= cap for other in rack_mates - set(move.after)), move
+    assert is_forced == any("uneven topic spread" in note for note in plan.notes)
+    old, new = before.leaders(), after.leaders()
+    assert all(
+        (one.before_leaders, one.after_leaders) == (old[one.broker], new[one.broker]) for one in plan.brokers
+    )
+    return after
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_an_even_cluster_gets_no_moves(seed: int) -> None:
+    cluster = random_cluster(seed, is_even=True)
+    plan = plan_balance(cluster.layout(), EVEN)
+    assert (plan.moves, plan.reachable, plan.notes) == ((), True, ())
+    assert {usage.capacity_bytes for usage in plan.brokers} == {cluster.disks * cluster.disk_bytes}
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_balancing_and_then_adding_brokers(seed: int) -> None:
+    cluster = random_cluster(seed)
+    cluster = check_spread(cluster, plan_balance(cluster.layout(), EVEN))
+    assert not plan_balance(cluster.layout(), EVEN).moves
+    added = Random(f"added-{seed}").choice((1, 2, cluster.racks or 3))
+    plan = plan_balance(cluster.layout(added), EVEN)
+    grown = check_spread(cluster, plan)
+    assert not plan_balance(grown.layout(), EVEN).moves
+    sizes = after_bytes(plan)
+    assert plan.moved_bytes <= 1.2 * sum(sizes[-added:])
+    for new in plan.brokers[-added:]:
+        rack = [usage.after_bytes for usage in plan.brokers if usage.rack == new.rack]
+        # One replica can be a third of a broker's bytes, and topic spread comes before even disks.
+        assert new.after_bytes >= 0.85 * sum(rack) / len(rack)
+        share, most = len(grown.partitions) / grown.brokers, max(cluster.leaders().values())
+        assert 0.8 * share <= grown.leaders()[new.broker] <= max(1.2 * share, most)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_draining_a_broker(seed: int) -> None:
+    cluster = random_cluster(seed)
+    plan = plan_drain(cluster.layout(new_brokers=seed % 2), 1, limit=1)
+    after = check_spread(cluster, plan, drained=1)
+    assert not any(1 in entry.replicas for entry in after.partitions)
+    leaders = after.leaders("clicks")
+    is_stated = any("less even" in note for note in plan.notes)
+    assert max(leaders.values()) <= ceil(1.25 * leaders.total() / (after.brokers - 1)) or is_stated
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_changing_the_replication_factor(seed: int) -> None:
+    cluster = random_cluster(seed)
+    lowered = check_spread(cluster, plan_replication_factor(cluster.layout(), 2))
+    clicks = [count for (name, _), count in lowered.replicas().items() if name == "clicks"]
+    assert max(clicks) <= ceil(1.25 * sum(clicks) / cluster.brokers)
+    assert lowered.leaders() == cluster.leaders()
+    check_spread(lowered, plan_replication_factor(lowered.layout(new_brokers=seed % 2), 3, limit=1))
+
+
+def test_six_brokers_become_nine() -> None:
+    random = Random(1)
+    partitions = [*topic("clicks", 48, 50 * GB, 6, random)]
+    for number in range(100):
+        partitions += topic(f"t{number}", 12, random.uniform(0.5, 12) * GB, 6, random)
+    cluster = Cluster(6, 3, 1, 8_000 * GB, partitions)
+    plan = plan_balance(cluster.layout(3), EVEN)
+    after = cluster.after(plan)
+    assert [after.replicas()["clicks", broker] for broker in range(1, 10)] == [16] * 9
+    assert set(after.leaders("clicks").values()) == {5, 6}
+    assert plan.concentration is not None
+    worst, left = plan.concentration.before, plan.concentration.after
+    assert (worst.topic, worst.replicas, worst.total_replicas, worst.fair_replicas) == ("clicks", 24, 144, 16)
+    assert left.replicas == after.replicas()[left.topic, left.broker] <= left.fair_replicas + 2
+
+
+def test_below_adds_no_moves_for_spread() -> None:
+    layout = parse("10@1 " * 82, 3)
+    assert len(plan_balance(layout, BalanceGoal(below=0.8)).moves) == 2
+    assert not plan_balance(layout, BalanceGoal(below=0.83)).moves
+
+
+@pytest.mark.parametrize("below", [None, 0.8])
+def test_a_full_disk_comes_before_spread(below: float | None) -> None:
+    layout, goal = parse("230@1 " * 4 + "0@2 " * 8, 2), BalanceGoal(below)
+    plan = plan_balance(layout, goal)
+    assert after_bytes(plan) == [690, 230]
+    assert "broker 2 will hold more than 1.25 times the fair share of t" in " ".join(plan.notes)
+    assert not plan_balance(applied(layout, plan), goal).moves
+
+
+def test_a_drain_says_what_gets_worse() -> None:
+    layout = with_broker(parse("10@1 " * 4 + "10@2 " * 4, 3), 3, directories=(disk(1_000, 845),))
+    spread, leaders = plan_drain(layout, 1).notes
+    assert "disk space" in spread
+    assert "broker 2 goes from 4 to 8" in leaders
+
+
+def test_existing_rack_violations_are_named() -> None:
+    (note,) = plan_balance(parse("5@1,2 5@1,3 5@2,4 5@3,4", 4, racks="aabb"), EVEN).notes
+    assert ": t-0 and t-3." in note
+    assert not plan_balance(parse("5@1,2,3", 3, racks="aab"), EVEN).notes
