@@ -61,7 +61,7 @@ class Leaders:
             tally = self._topics[spread.topics[index]]
             self._assign(index, tally, after[0])
             if len(candidates := _candidates(placement, index, after)) > 1:
-                choices.append((index, tally, candidates))
+                choices.append((index, tally, candidates, len(after) > len(placement.origin[index])))
         for _ in range(_PASSES):
             if not sum(self._improve(*choice) for choice in choices):
                 break
@@ -86,8 +86,11 @@ class Leaders:
             self._all.transfer(current, leader)
         return leader != current
 
-    def _improve(self, partition: int, topic: _Tally, candidates: list[int]) -> bool:
-        """Give the partition to the candidate that needs it most, and return whether its leader changed."""
+    def _improve(self, partition: int, topic: _Tally, candidates: list[int], is_growing: bool) -> bool:
+        """Give the partition to the candidate that needs it most, and return whether its leader changed.
+
+        A partition that only gains replicas keeps its leader, unless a change evens out its own topic.
+        """
         current, overall = self._chosen[partition], self._all
         best, lowest = (
             current,
@@ -96,7 +99,7 @@ class Leaders:
         for broker in candidates:
             if broker != current:
                 price = topic.price(topic.counts.get(broker, 0)), overall.price(overall.counts[broker])
-                if price < lowest:
+                if price[0] < lowest[0] or (price < lowest and not is_growing):
                     best, lowest = broker, price
         return best != current and self._assign(partition, topic, best)
 

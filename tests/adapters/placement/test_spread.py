@@ -11,7 +11,7 @@ import pytest
 from ktui.adapters.placement.balance import plan_balance
 from ktui.adapters.placement.model import BalanceGoal, PlacementPlan
 from ktui.adapters.placement.replicas import plan_drain, plan_replication_factor
-from tests.adapters.placement.layouts import after_bytes, applied, disk, parse, with_broker
+from tests.adapters.placement.layouts import after_bytes, applied, disk, parse, with_broker, with_partition
 from tests.adapters.placement.realistic import GB, Cluster, random_cluster, topic
 
 EVEN = BalanceGoal()
@@ -132,3 +132,10 @@ def test_existing_rack_violations_are_named() -> None:
     (note,) = plan_balance(parse("5@1,2 5@1,3 5@2,4 5@3,4", 4, racks="aabb"), EVEN).notes
     assert ": t-0 and t-3." in note
     assert not plan_balance(parse("5@1,2,3", 3, racks="aab"), EVEN).notes
+
+
+def test_more_replicas_change_leaders_only_to_even_out_their_topic() -> None:
+    layout = parse("5@1 " * 4, 2)
+    assert [usage.after_leaders for usage in plan_replication_factor(layout, 2).brokers] == [2, 2]
+    (move,) = plan_replication_factor(with_partition(layout, 0, partition=("u", 0)), 2, {("u", 0)}).moves
+    assert move.after == (1, 2)
