@@ -220,7 +220,8 @@ async def test_the_plan_of_a_drain_has_the_same_chart() -> None:
         await see(ui, "Review plan")
         await ui.press("ctrl+s")
         await see(ui, "limit 85%")
-        assert ui.line_with(" 1  -----").split()[-7:-1] == ["3.9K", "50%", "3.9K", "50%", "0", "0%"]
+        figures = ui.line_with(" 1  -----").split()[-10:-1]
+        assert figures == ["3.9K", "50%", "3.9K", "50%", "0", "0%", "2", "→", "0"]
 
 
 async def test_a_read_only_console_does_not_balance() -> None:
