@@ -24,7 +24,8 @@ class _Tally:
         self.counts = Counter(leaders)
         self._most_before = max(self.counts.values(), default=0)
         self._mean = len(leaders) / brokers
-        self._low, self._high = floor((1 - _TOLERANCE) * self._mean), ceil((1 + _TOLERANCE) * self._mean)
+        slack = floor(_TOLERANCE * self._mean)
+        self._low, self._high = floor(self._mean) - slack, ceil(self._mean) + slack
 
     def transfer(self, source: int, target: int) -> None:
         self.counts[source] -= 1
