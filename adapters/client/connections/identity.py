@@ -16,7 +16,13 @@ from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.client.connections.reasons import first_request_error
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ClusterMismatchError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ClusterMismatchError,
+    ConnectError,
+    ConnectStep,
+    FailureKind,
+)
 
 ReadClusterId = Callable[[Link], Awaitable[str | None]]
 
@@ -45,7 +51,9 @@ class ClusterIdentity:
             return
         self.cluster_id = cluster_id
         for connection, found in self._early_controllers.items():
-            if found != cluster_id:
+            if found == cluster_id:
+                connection.accepts_changes = True
+            else:
                 connection.abort()
         self._early_controllers.clear()
 
@@ -87,16 +95,16 @@ class ClusterIdentity:
 
     async def _request_cluster_id(self, connection: Connection, deadline: float) -> str | None:
         """Return the cluster ID that the node reports, if any. Raises ConnectError if the request fails."""
-        left_s = deadline - asyncio.get_running_loop().time()
+        address, left_s = str(connection.address), deadline - asyncio.get_running_loop().time()
         try:
             async with asyncio.timeout_at(deadline):
                 return await self._read_id(_DirectLink(connection))
         except TimeoutError:
             reason = f"no response within {max(left_s, 0):.3g} s"
+            raise ConnectError(address, ConnectStep.PROTOCOL, reason, FailureKind.TIMEOUT) from None
         except AdapterError as error:
-            reason = str(error)
-        # Never ConnectionLostError: callers take that to mean that their own request was sent.
-        raise first_request_error(str(connection.address), reason)
+            # Never ConnectionLostError: callers take that to mean that their own request was sent.
+            raise first_request_error(address, str(error)) from None
 
 
 class _DirectLink:

@@ -181,6 +181,15 @@ async def test_a_controller_that_was_reached_first_does_not_decide_the_cluster()
             await send(log)
 
 
+async def test_a_shared_connection_to_a_controller_accepts_changes_once_a_broker_confirms_its_id() -> None:
+    early = controller("A")
+    async with running(early), pool_of(broker("A")) as pool:
+        pool.shares_connections = True
+        await pool.link(early.address, Lane.READ, timeout_s=PATIENCE_S).versions()
+        await pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S).versions()
+        assert await send(pool.link(early.address, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
+
+
 def test_only_probes_of_one_address_use_a_pool_without_an_identity() -> None:
     root = Path(__file__).parents[4]
     sources = {
