@@ -24,7 +24,7 @@ from ktui.aliases import method_aliases
 TURN_TIMEOUT_S: Final = 2.0
 """The longest time that a broker which hangs during authentication delays the others."""
 _BURST_GAP_S: Final = 5.0
-"""For this long after a successful login, the ramp resumes at two attempts instead of one."""
+"""How long a successful login counts as evidence that the next ones will succeed."""
 _UNPROVEN_BACKOFF_S: Final = 60.0
 """The extra backoff for a broker that rejects credentials which no broker has accepted yet. Another broker may
 know the user.
@@ -44,7 +44,7 @@ class ClusterLoginLimiter:
     def __init__(self, clock: Clock = time.monotonic) -> None:
         self._clock = clock
         self._pending = 0
-        self._in_flight = 0
+        self._in_flight: list[Address] = []
         self._accepted = 0
         """The number of successful attempts in the current burst."""
         self._attempt_finished = asyncio.Event()
@@ -58,7 +58,8 @@ class ClusterLoginLimiter:
         self._broker_backoffs: dict[Address, LoginBackoff] = {}
         self._refused_by: set[Address] = set()
         """The brokers that have rejected the credentials since the last success on any broker."""
-        self._accepted_by: set[Address] = set()
+        self._accepted_by: dict[Address, float] = {}
+        """The time of each broker's last successful login."""
         self._refusals: dict[Address, AuthenticationError] = {}
         """The last rejection from each broker, with the newest last."""
 
@@ -116,9 +117,11 @@ class ClusterLoginLimiter:
 
         Propagates errors from `log_in`. Raises AuthenticationBackoffError if the broker is backed off.
         """
+        if not self._was_just_accepted:
+            self._accepted = 0  # A hung login keeps the burst from ending.
         self._pending += 1
         try:
-            await self._wait_for_turn()
+            await self._wait_for_turn(address)
             self.check(address)
             await self._attempt_login(address, log_in, may_be_wrong)
             self._accepted += 1
@@ -134,24 +137,35 @@ class ClusterLoginLimiter:
         """Whether two attempts may start together. A revoked password costs two rejections in either case."""
         return not self.is_in_doubt and self._clock() - self._accepted_at < _BURST_GAP_S
 
-    async def _wait_for_turn(self) -> None:
+    @property
+    def _is_ramp_full(self) -> bool:
+        return len(self._in_flight) > max(self._accepted, int(self._was_just_accepted))
+
+    def _may_be_hung(self, address: Address) -> bool:
+        """Return whether a broker is working on a login, and has not completed one recently."""
+        idle_s = self._clock() - self._accepted_by.get(address, -math.inf)
+        return address in self._in_flight and idle_s >= _BURST_GAP_S
+
+    async def _wait_for_turn(self, address: Address) -> None:
         """Wait while more attempts are in flight than have succeeded.
 
-        The wait ends after a timeout, provided that the limit on attempts is not used up.
+        The wait ends after a timeout, provided that the limit on attempts is not used up. A broker that may be hung
+        gets one turn at a time, so that its lanes do not keep the other brokers waiting.
         """
-        while self._in_flight > max(self._accepted, int(self._was_just_accepted)):
+        while self._may_be_hung(address) or self._is_ramp_full:
             try:
                 async with asyncio.timeout(TURN_TIMEOUT_S):
                     await self._attempt_finished.wait()
             except TimeoutError:
-                if self._in_flight + self._cluster_backoff.refusals < MAX_LOGIN_ATTEMPTS:
+                attempts = len(self._in_flight) + self._cluster_backoff.refusals
+                if attempts < MAX_LOGIN_ATTEMPTS and not self._may_be_hung(address):
                     return
 
     async def _attempt_login(
         self, address: Address, log_in: Callable[[], Awaitable[None]], may_be_wrong: Callable[[], bool]
     ) -> None:
         """Call `log_in`, and record whether the broker accepted or rejected the credentials."""
-        self._in_flight += 1
+        self._in_flight.append(address)
         try:
             await log_in()
         except AuthenticationError as refusal:
@@ -164,12 +178,11 @@ class ClusterLoginLimiter:
                 self._record_rejection(address, AuthenticationError(str(address), ConnectStep.SASL, reason))
             raise
         finally:
-            self._in_flight -= 1
+            self._in_flight.remove(address)
         self._broker_backoffs.pop(address, None)
         self._cluster_backoff.record_success()
         self._refused_by.clear()
-        self._accepted_by.add(address)
-        self._accepted_at = self._clock()
+        self._accepted_at = self._accepted_by[address] = self._clock()
 
     def _record_rejection(self, address: Address, refusal: AuthenticationError) -> None:
         """Record a broker's rejection, and extend its own backoff and the cluster-wide one."""
@@ -185,7 +198,7 @@ class ClusterLoginLimiter:
     @property
     def _is_isolated_rejection(self) -> bool:
         """Return whether exactly one broker rejects credentials that another broker has accepted."""
-        return len(self._refused_by) == 1 and bool(self._accepted_by - self._refused_by)
+        return len(self._refused_by) == 1 and bool(self._accepted_by.keys() - self._refused_by)
 
     def _broker_wait_s(self, address: Address) -> float:
         """Return the seconds until this broker may be tried again."""

@@ -97,7 +97,7 @@ class NodeReader:
 
         async def describe(address: Address) -> QuorumResponse | str:
             try:
-                async with asyncio.timeout(None if address in self._named else CONTROLLER_TIMEOUT_S):
+                async with nullcontext() if address in self._named else network_timeout(CONTROLLER_TIMEOUT_S):
                     return await self._controller_client.on_broker(
                         ApiKey.DESCRIBE_QUORUM, address, describe_quorum
                     )

@@ -20,6 +20,7 @@ from ktui.adapters.common.errors import (
     ClusterMismatchError,
     ConnectError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
 )
 from ktui.aliases import method_aliases
@@ -139,7 +140,7 @@ def _combine_errors(candidates: Sequence[Endpoint], errors: Sequence[Exception])
     failures = [
         error
         if isinstance(error, ConnectError)
-        else ConnectError(str(candidate.address), ConnectStep.PROTOCOL, "timed out")
+        else ConnectError(str(candidate.address), ConnectStep.PROTOCOL, "timed out", FailureKind.TIMEOUT)
         for candidate, error in zip(candidates, errors, strict=True)
     ]
     return AllAddressesFailedError(failures)

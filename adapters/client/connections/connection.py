@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 import time
+from collections import deque
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -56,7 +57,7 @@ from ktui.adapters.common.errors import (
     FailureKind,
     ProtocolError,
 )
-from ktui.adapters.common.login_backoff import Clock
+from ktui.adapters.common.login_backoff import MAX_LOGIN_ATTEMPTS, Clock
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
@@ -67,6 +68,8 @@ __all__ = ["MAX_RESPONSE_BYTES", "Connection", "ConnectionOpener"]
 _CLOSED_ERRORS: Final = (EOFError, ConnectionResetError, BrokenPipeError, ssl.SSLEOFError)
 _STAGGER_S: Final = 1.0
 """How long an address may be silent before the next address of the same host name is tried in parallel."""
+_MAX_TIMEOUTS_AHEAD: Final = 2 * MAX_LOGIN_ATTEMPTS
+"""A login gives up if this many time out while it waits for its turn, which is two full rounds."""
 
 
 @method_aliases(answered="responded", try_other_reading="allow_other_encoding")
@@ -95,6 +98,7 @@ class ConnectionOpener:
         """The authentication state for controllers. Many have their own users, so a rejection says nothing
         about the brokers.
         """
+        self._login_timeouts: deque[tuple[float, ConnectError]] = deque(maxlen=_MAX_TIMEOUTS_AHEAD)
         self._rereading = CredentialReloader(clock)
         self._tls_reloader = TlsReloader(clock, self._apply_tls)
         self._apply_security(security)
@@ -198,6 +202,7 @@ class ConnectionOpener:
         progress.describe_timeout = self.openings.timeout_error
 
         def start_login() -> None:
+            self._raise_if_logins_hang(address, since=started_at)
             progress.has_started_login = True
             limit.reschedule(loop.time() + timeout_s)
 
@@ -215,7 +220,10 @@ class ConnectionOpener:
             if transport is not None:
                 transport.abort()
             if isinstance(error, TimeoutError) and limit.expired():
-                raise self._timeout_error(address, progress.step, transport, timeout_s) from None
+                timeout = self._timeout_error(address, progress.step, transport, timeout_s)
+                if progress.step is ConnectStep.SASL:
+                    self._login_timeouts.append((loop.time(), timeout))
+                raise timeout from None
             if isinstance(error, TRANSPORT_ERRORS):
                 raise self._connect_error(address, error, progress.step, transport) from None
             raise
@@ -223,6 +231,13 @@ class ConnectionOpener:
             self.certificates[address] = transport.certificate
         progress.step, progress.waiting_since = ConnectStep.PROTOCOL, loop.time()
         return Connection(address, transport)
+
+    def _raise_if_logins_hang(self, address: Address, *, since: float) -> None:
+        """Repeat the error of the logins that timed out ahead of this one, so that their timeouts do not add up."""
+        ahead = [error for at, error in self._login_timeouts if at > since]
+        for error in ahead:
+            if error.address == str(address) or len(ahead) == _MAX_TIMEOUTS_AHEAD:
+                raise ConnectError(str(address), error.step, error.reason, error.kind)
 
     async def _authenticate(
         self, address: Address, transport: Transport, logins: ClusterLoginLimiter, on_turn: Callable[[], None]

@@ -211,8 +211,11 @@ class LaneConnection:
     def _queue_deadline(self, deadline: float, timeout_s: float) -> float:
         """Return the time at which a caller stops waiting for its turn."""
         deadline = self._extended(deadline, timeout_s)
-        if self._connection is None and (attempt := self._supply.attempt(self._lane)) is not None:
-            return attempt.deadline(deadline, timeout_s)
+        if self._connection is None:
+            if (attempt := self._supply.attempt(self._lane)) is not None:
+                return attempt.deadline(deadline, timeout_s)
+            # Another lane may have taken the connection that this one waited for.
+            deadline = max(deadline, self._supply.connected_at + timeout_s)
         return deadline + self._network.allowance_s(self._address)
 
     @asynccontextmanager

@@ -491,9 +491,9 @@ class AnyLink:
         return chosen.address if chosen is not None else None
 
     async def versions(self) -> Mapping[int, VersionRange]:
-        deadline = _deadline(self._timeout_s)
         return await self._send_with_failover(
-            deadline, lambda endpoint: endpoint.lane(self._lane).connect(deadline, is_urgent=self._is_urgent)
+            _deadline(self._timeout_s),
+            lambda endpoint, deadline: endpoint.lane(self._lane).connect(deadline, is_urgent=self._is_urgent),
         )
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
@@ -510,7 +510,7 @@ class AnyLink:
         )
         try:
             return await self._send_with_failover(
-                deadline, lambda endpoint: endpoint.lane(self._lane).request(call)
+                deadline, lambda endpoint, due: endpoint.lane(self._lane).request(replace(call, deadline=due))
             )
         except WithheldFromBrokerError as error:
             withheld = error
@@ -547,19 +547,23 @@ class AnyLink:
             self._choice.mark_failed(self._lane, endpoint)
             raise
 
-    async def _send_with_failover(self, deadline: float, send: Callable[[Endpoint], Awaitable[T]]) -> T:
+    async def _send_with_failover(
+        self, deadline: float, send: Callable[[Endpoint, float], Awaitable[T]]
+    ) -> T:
         """Call `send` with the preferred endpoint, and once more with a newly chosen one if connecting fails."""
         endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
         try:
-            return await send(endpoint)
+            return await send(endpoint, deadline)
         except NoResponseError:
             self._choice.mark_failed(self._lane, endpoint)
             raise
-        except ConnectError:
+        except ConnectError as failure:
             self._choice.mark_failed(self._lane, endpoint)
+            if failure.step is ConnectStep.SASL:  # A login does not count against the timeout.
+                deadline = _deadline(self._timeout_s)
         endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
         try:
-            return await send(endpoint)
+            return await send(endpoint, deadline)
         except NotSupportedError as error:
             # The version was negotiated with the previous broker. During an upgrade, this one may not support it.
             raise NoResponseError(str(error)) from None

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
+from math import inf
 from typing import Final
 
 from ktui.adapters.client.connections.attempt import MIN_ATTEMPT_S, ConnectAttempt
@@ -48,6 +49,8 @@ class ConnectionSupply:
         self.policy = policy
         self.offered: dict[Lane, tuple[Connection, Callable[[], Connection | None]]] = {}
         """The connections that lanes may hand over, each with a function that does so if it is idle."""
+        self.connected_at = -inf
+        """The loop time at which an attempt of any lane last succeeded."""
         self._address = address
         self._open = open_
         self._back_off = back_off
@@ -127,6 +130,10 @@ class ConnectionSupply:
         if not is_urgent and (error := self._back_off.active_error()) is not None:
             raise error.with_traceback(None) from None
         if timeout_s <= 0:
+            if (error := self._back_off.error) is not None and error.kind.is_authentication:
+                raise error.with_traceback(
+                    None
+                ) from None  # The caller spent its time waiting for this login.
             raise NoResponseError(f"{self._address}: timed out before a connection could be opened")
         budget_s = max(timeout_s, self.policy.timeout_s)
         attempt = ConnectAttempt(self._address, self.policy.network, partial(self._connect, lane, budget_s))
@@ -140,10 +147,14 @@ class ConnectionSupply:
         except ConnectError as error:
             if budget_s >= MIN_ATTEMPT_S:
                 self._back_off.record_failure(error)
-            if error.is_silent and error.step is not ConnectStep.SASL:
-                self.policy.network.node(self._address).record_timeout(budget_s)
+            node = self.policy.network.node(self._address)
+            if error.is_silent and error.step is ConnectStep.SASL:
+                node.silence_s = 0.0  # It completed the handshake.
+            elif error.is_silent:
+                node.record_timeout(budget_s)
             raise
         self._back_off.reset()
+        self.connected_at = asyncio.get_running_loop().time()
         timer = asyncio.get_running_loop().call_later(self._idle_s, self._close_spare, lane)
         self._spares[lane] = connection, timer
         return connection

@@ -192,3 +192,12 @@ async def test_changes_are_never_pipelined() -> None:
         pool.shares_connections = True
         await asyncio.gather(*(read(pool, Lane.ADMIN, PATIENCE_S) for _ in range(4)))
         assert link.round_trips() == 2 + 4
+
+
+async def test_a_queue_survives_a_slow_login_whose_connection_goes_to_another_lane() -> None:
+    async with behind(
+        SlowLink(rtt_s=0.1, login_s=4 * SHORT_S), with_sasl(), security=login("s3cret")
+    ) as pool:
+        pool.shares_connections = True
+        reads = (read(pool, lane, 2 * SHORT_S) for lane in (Lane.BULK, Lane.FORWARD) for _ in range(2))
+        assert await asyncio.gather(*reads) == [b"yes"] * 4

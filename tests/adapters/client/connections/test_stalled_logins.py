@@ -1,0 +1,103 @@
+"""A login that hangs or is slow to fail delays only its own broker, and only for a bounded time."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from ktui.adapters.authentication import login_limiter
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.common.errors import AuthenticationError, ConnectError
+from tests.adapters.client.connections.stub import Stub
+from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE, verdict
+from tests.adapters.client.connections.test_pool import ask, asked_for
+from tests.adapters.client.connections.test_refused_logins import MINUTE, Cluster, login
+from tests.adapters.client.connections.test_slow_networks import SHORT_S, behind, with_sasl
+from tests.support.network.slow_link import SlowLink
+from tests.support.patience import PATIENCE_S
+
+
+@pytest.fixture(autouse=True)
+def _short_turns(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
+
+
+async def connect(
+    cluster: Cluster, node: Stub, lane: Lane = Lane.READ, timeout_s: float = PATIENCE_S
+) -> None:
+    await cluster.pool.link(node.address, lane, timeout_s=timeout_s).versions()
+
+
+async def test_the_lanes_of_one_hung_broker_do_not_take_every_turn() -> None:
+    cluster = Cluster("old", brokers=2)
+    hung, healthy = cluster.nodes
+    del hung.answers[AUTHENTICATE]
+    async with cluster.reached_by(login("old")):
+        await connect(cluster, healthy)
+        waiting = [asyncio.create_task(connect(cluster, hung, lane, 5.0)) for lane in Lane]
+        await asked_for(hung, AUTHENTICATE)
+        await connect(cluster, healthy, Lane.BULK)
+        assert hung.keys().count(AUTHENTICATE) == 1
+        assert all(task.cancel() for task in waiting)
+
+
+@pytest.mark.parametrize(("brokers", "lanes", "most"), [(1, len(Lane), 1), (24, 1, 9)])
+async def test_queued_logins_do_not_time_out_one_after_another(brokers: int, lanes: int, most: int) -> None:
+    cluster = Cluster("old", brokers=1 + brokers)
+    healthy, *hung = cluster.nodes
+    for node in hung:
+        del node.answers[AUTHENTICATE]
+    async with cluster.reached_by(login("old")):
+        await connect(cluster, healthy)
+        calls = (connect(cluster, node, lane, 1.0) for node in hung for lane in list(Lane)[:lanes])
+        errors = await asyncio.gather(*calls, return_exceptions=True)
+        assert all(isinstance(error, ConnectError) and error.is_silent for error in errors)
+        assert 1 <= sum(node.keys().count(AUTHENTICATE) for node in hung) <= most
+        await connect(cluster, healthy, Lane.BULK)
+
+
+async def test_a_hung_login_does_not_keep_the_ramp_open_for_a_revoked_password() -> None:
+    cluster = Cluster("old", brokers=12)
+    hung, *healthy = cluster.nodes
+    del hung.answers[AUTHENTICATE]
+    async with cluster.reached_by(login("old")):
+        waiting = asyncio.create_task(connect(cluster, hung))
+        await asked_for(hung, AUTHENTICATE)
+        await asyncio.gather(*(connect(cluster, node) for node in healthy))
+        cluster.now, cluster.password = MINUTE, "new"
+        await asyncio.gather(*(connect(cluster, node, Lane.BULK) for node in healthy), return_exceptions=True)
+        assert 1 <= len(cluster.refused) <= 3
+        waiting.cancel()
+
+
+async def test_a_slow_rejection_is_not_reported_as_a_timeout() -> None:
+    stub = with_sasl()
+    stub.answers[AUTHENTICATE] = verdict(58, "wrong password")
+    async with behind(SlowLink(login_s=2 * SHORT_S), stub, security=login("old")) as pool:
+        link = pool.bootstrap_link(Lane.READ, timeout_s=SHORT_S, is_urgent=True)
+        errors = await asyncio.gather(ask(link), ask(link), return_exceptions=True)
+    assert [type(error) for error in errors] == [AuthenticationError] * 2
+
+
+async def test_a_hung_login_leaves_time_to_try_another_broker() -> None:
+    cluster = Cluster("old", brokers=2)
+    async with cluster.reached_by(login("old")):
+        link = cluster.pool.bootstrap_link(Lane.READ, timeout_s=1.0)
+        await link.versions()
+        other, chosen = sorted(cluster.nodes, key=lambda node: node.address == link.address)
+        del chosen.answers[AUTHENTICATE]
+        await cluster.cut()
+        await link.versions()
+        assert link.address == other.address
+
+
+async def test_a_broker_that_completes_the_handshake_is_no_longer_silent() -> None:
+    cluster = Cluster("old", brokers=1)
+    (node,) = cluster.nodes
+    del node.answers[AUTHENTICATE]
+    async with cluster.reached_by(login("old")):
+        for node.is_hung in (True, False):
+            with pytest.raises(ConnectError):
+                await cluster.pool.link(node.address, Lane.READ, timeout_s=1.0, is_urgent=True).versions()
+            assert bool(cluster.pool.silence_s(node.address)) is node.is_hung
