@@ -26,6 +26,11 @@ class TextForm(StrEnum):
     JSON_SCHEMA = "json schema"
     KAFKA = "kafka"
     """The format of Kafka's own internal records."""
+    CONNECT = "connect json"
+    """The payload of Kafka Connect's schema envelope."""
+    WINDOWED = "windowed"
+    MSGPACK = "msgpack"
+    COMMAND = "decoder command"
 
 
 class RecordPart(StrEnum):
@@ -58,6 +63,13 @@ class DecodedText:
     shows_bytes: bool = True
     """True if the raw bytes may be shown too. Under a field mask, Protobuf bytes may reveal more than the text does.
     """
+    compression: str = ""
+    """The codec with which the application compressed the data, if any."""
+
+    @property
+    def format_name(self) -> str:
+        """Return the compression and the form, as in `gzip json`."""
+        return f"{self.compression} {self.form}".lstrip()
 
     @property
     def is_by_schema(self) -> bool:
@@ -71,7 +83,10 @@ class DecodedText:
 
     @property
     def is_json(self) -> bool:
-        return self.form is TextForm.JSON or self.is_by_schema
+        return (
+            self.form in (TextForm.JSON, TextForm.CONNECT, TextForm.MSGPACK, TextForm.COMMAND)
+            or self.is_by_schema
+        )
 
 
 NULL = DecodedText("", TextForm.NULL)

@@ -31,6 +31,8 @@ _UNDECODED_ANY_KEYS: Final = {"@type", "value"}
 
 _ENVELOPE_KEYS: Final = {"schema", "payload"}
 """The keys of the envelope that Kafka Connect's JSON converter puts around a value."""
+_LOSSY_FORMS: Final = (TextForm.PROTOBUF, TextForm.KAFKA, TextForm.MSGPACK, TextForm.COMMAND)
+"""The forms whose bytes may hold more than their text shows."""
 _Header = tuple[str, bytes | None]
 
 
@@ -93,11 +95,11 @@ class Masks:
             if not isinstance(content, dict | list):
                 return _mask_whole(reading)
             for path in paths:
-                is_changed |= path is not None and _mask_path(content, path)
+                is_changed |= path is not None and _mask_document(content, path)
             text = dump_exact_json(content) if is_changed else reading.text
         except (ValueError, RecursionError):
             return _mask_whole(reading)
-        shows_bytes = not is_changed and reading.form not in (TextForm.PROTOBUF, TextForm.KAFKA)
+        shows_bytes = not is_changed and not reading.compression and reading.form not in _LOSSY_FORMS
         return replace(reading, text=text, is_masked=is_changed, shows_bytes=shows_bytes)
 
 
@@ -120,13 +122,21 @@ def _parse_content(text: str) -> tuple[Any, bool]:
         return parse_json_last_wins(text), True
 
 
+def _mask_document(content: Any, steps: Sequence[PathStep]) -> bool:
+    """Mask a path in a whole key or value. A path below `.payload` also holds if the envelope is switched off."""
+    is_changed = _mask_path(content, steps)
+    if len(steps) > 1 and str(steps[0]).casefold() == "payload" and "payload" not in content:
+        is_changed |= _mask_path(content, steps[1:])
+    return is_changed
+
+
 def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
     """Mask every value that the path matches, in place, and return whether anything was masked."""
     if isinstance(content, dict) and content.keys() == _UNDECODED_ANY_KEYS:
         content["value"] = MASK
         return True
     is_changed = False
-    if isinstance(content, dict) and content.keys() == _ENVELOPE_KEYS and steps[0] != "payload":
+    if isinstance(content, dict) and content.keys() == _ENVELOPE_KEYS:
         if isinstance(content["payload"], dict | list):
             is_changed = _mask_path(content["payload"], steps)
         # The payload is not an object, so the field cannot be located.

@@ -225,6 +225,8 @@ class TailSnapshot:
     """
     topics: tuple[TailSnapshot, ...] = ()
     """In a multi-topic search, one snapshot per topic, without a window. These hold the positions and evidence."""
+    hints: tuple[str, ...] = ()
+    """Sentences on why the filter may have missed records: undecodable data, encoded keys or a missing field."""
 
     @property
     def partitions_read(self) -> tuple[int, ...]:

@@ -6,6 +6,10 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final
 
+from ktui.adapters.common.data_formats import (
+    TEXT_FORMATS,
+    RecordFormats,
+)
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.tail_start import LATEST, Start
 from ktui.frozen import frozen
@@ -53,6 +57,8 @@ class TailSpec:
     """The `client.rack` setting. If the cluster supports it, the tail fetches from a follower in this rack."""
     begun: int = 0
     """A restart counter. Changing it restarts the tail even if the start position is the same."""
+    formats: RecordFormats = TEXT_FORMATS
+    """The formats in which the filter reads keys and values. They are fixed while a tail runs."""
 
     def beginning_at(self, start: Start) -> TailSpec:
         """Return a copy of this spec that restarts the tail at `start`, even if the start position is unchanged."""

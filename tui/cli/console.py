@@ -170,6 +170,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         schema_registry=target.schema_registry,
         registry_trust=target.trust(target.schema_registry),
         schema_files=target.schema_files,
+        decoder_commands=target.decoder_commands,
         via=target.via,
         look=resolve_appearance(config),
     )

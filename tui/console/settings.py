@@ -7,6 +7,9 @@ from dataclasses import field
 
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.changes.lock import WriteLock
+from ktui.adapters.common.data_formats import (
+    DecoderCommand,
+)
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.tunnels.tunnel import Tunnel
@@ -70,6 +73,8 @@ class ConsoleSettings:
     """Whether leaving this replay returns to the live console that opened it."""
     is_demo: bool = False
     """Whether this replay is `ktui demo`, which suggests what to press next."""
+    decoder_commands: tuple[DecoderCommand, ...] = ()
+    """The programs that decode the records of some topics."""
 
     @property
     def may_change(self) -> bool:

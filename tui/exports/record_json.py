@@ -7,8 +7,14 @@ import re
 from base64 import b64encode
 from typing import TYPE_CHECKING, Any, Final
 
+from ktui.adapters.common.data_formats import (
+    DataFormat,
+    RecordFormats,
+)
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
+from ktui.adapters.records.decoding.formats import as_json
+from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.record import Record
 
 if TYPE_CHECKING:
@@ -79,8 +85,10 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
                 document[part] = reading.text
                 masked.append(str(part))
                 continue
-        if decoder.is_decoded(record, part):
+        if decoder.is_decoded(record, part) and not decoder.formats.of(part).is_explicit:
             decoded |= _decoded_fields(decoder.read_part(record, part), part)
+        elif decoder.has_format(record, part) and not _is_key_only_reformatted(decoder.formats, part):
+            decoded |= _format_fields(decoder.read_part(record, part), part)
     if headers != record.headers and "value" not in masked:
         masked.append("value")  # A header holds a copy of the value.
     if masked:
@@ -112,12 +120,31 @@ def _decoded_fields(reading: DecodedText, part: RecordPart) -> dict[str, str]:
     return {**data, **{name: json.dumps(text) for name, text in metadata.items() if text}}
 
 
+def _is_key_only_reformatted(formats: RecordFormats, part: RecordPart) -> bool:
+    """Return whether the only option is a key format such as int64, which scripts rely on not to change the JSON."""
+    is_fixed = formats.key.is_explicit and formats.key.name in KeyFormat.__members__
+    return part is RecordPart.KEY and is_fixed and formats.value is DataFormat.TEXT
+
+
+def _format_fields(reading: DecodedText, part: RecordPart) -> dict[str, str]:
+    """Return the `decoded` fields for data that has a format or a decoder command instead of a schema."""
+    if reading.note:
+        return {f"{part}_not_decoded": json.dumps(reading.note)}
+    if reading.form is TextForm.TEXT and not reading.compression:
+        return {}
+    try:
+        return {str(part): _to_ascii_json(reading), f"{part}_format": json.dumps(reading.format_name)}
+    except (ValueError, RecursionError):
+        return {f"{part}_not_decoded": json.dumps("the data is nested too deeply or is not valid JSON")}
+
+
 def _to_ascii_json(reading: DecodedText) -> str:
     """Return the decoded JSON as one ASCII line without duplicate fields.
 
     Raises RecursionError if the data is nested too deeply.
     """
-    text = reading.text
-    if reading.form is TextForm.JSON_SCHEMA:  # This text is still exactly as the producer wrote it.
+    text = as_json(reading)
+    # These texts are still exactly as another program wrote them.
+    if reading.form in (TextForm.JSON_SCHEMA, TextForm.JSON, TextForm.COMMAND):
         text = dump_exact_json(parse_json_last_wins(text))
     return text if text.isascii() else _NON_ASCII.sub(lambda match: json.dumps(match[0])[1:-1], text)

@@ -41,6 +41,7 @@ def profile_connection_config(profile: Profile) -> ConnectionConfig:
         metrics_urls=profile.metrics_urls,
         schema_registry=profile.schema_registry,
         schema_files=profile.schema_files,
+        decoder_commands=profile.decoder_commands,
         connect=profile.connect,
         mask_rules=profile.mask_rules,
         limits=profile.limits,

@@ -11,6 +11,9 @@ from typing import Final
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.config import COLORS
 from ktui.adapters.common.addresses import Address, parse_addresses, parse_host_port
+from ktui.adapters.common.data_formats import (
+    DecoderCommand,
+)
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
@@ -19,6 +22,7 @@ from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.frozen import frozen
 from ktui.tui.profiles.alert_table import parse_alert_tables
 from ktui.tui.profiles.client_settings import parse_client_security, secret_sources, with_dotted_names
+from ktui.tui.profiles.decoder_table import parse_decoder_commands
 from ktui.tui.profiles.mask_table import parse_mask_rules
 from ktui.tui.profiles.problem_table import parse_problem_limits
 from ktui.tui.profiles.schema_table import parse_schema_files
@@ -31,7 +35,7 @@ SETTINGS: Final = (
     *_ADDRESS_SETTINGS, *_FILE_SETTINGS, "client", "controller_client", "environment", "color", "read_only",
     "allow_writes", "live_log", "expect_cluster_id", "protected_topics", "traffic_bytes_per_s", "metrics",
     "schema_registry", "schemas", "key_schemas", "kafka_connect", "masks", "key_masks", "via", "addresses",
-    "problems", "alerts", "all_clusters",
+    "problems", "alerts", "all_clusters", "decoders", "key_decoders",
 )  # fmt: skip
 _MIN_TRAFFIC_BYTES_PER_S: Final = 10_000
 
@@ -78,6 +82,8 @@ class Profile:
     """True if the user may be prompted for the profile's secrets."""
     reread: Callable[[], Profile] | None = field(default=None, repr=False, compare=False)
     """A function that reloads the profile from its file, and raises ConfigError on failure."""
+    decoder_commands: tuple[DecoderCommand, ...] = ()
+    """The programs that decode the records of some topics."""
 
     def security(self) -> Security | None:
         """Return the TLS and SASL settings from the `client` table, or None if there is no such table.
@@ -151,6 +157,7 @@ def parse_profile(name: str, table: ConfigTable, *, takes_inline_secrets: bool) 
         metrics_urls=_parse_metrics_urls(table),
         schema_registry=_parse_registry_url(table),
         schema_files=parse_schema_files(table),
+        decoder_commands=parse_decoder_commands(table),
         connect=_parse_connect_urls(table),
         mask_rules=parse_mask_rules(table),
         limits=parse_problem_limits(table),

@@ -54,6 +54,13 @@ def _complete_start_position(_: object, typed: str) -> tuple[str, ...]:
     return tuple(start for start in ("earliest", "-1000", "-1h", "latest") if start.startswith(typed))
 
 
+def _complete_format(_: object, typed: str) -> tuple[str, ...]:
+    """Return the key and value formats that begin with the typed prefix."""
+    from ktui.adapters.common.data_formats import DataFormat
+
+    return tuple(str(form) for form in DataFormat if form.startswith(typed.lower()))
+
+
 def _selected_tail_location(view: SelectionSource) -> Location:
     """Return the location of the Records screen for the view's own target, or else for the selected topic."""
     return view.location_for_command("tail-here") or Location(ScreenName.TAIL, view.current_topic())
@@ -100,6 +107,12 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("budget", "", "rate limit", "limit the read rate (20, or none); < halves it, > doubles it",
                 HelpGroup.SHOWING, words=("rate-limit", "budget"), argument=Argument("MB/s"), is_local=True,
                 where=_OPEN),
+        Command("key-format", "", "key format", "display and search keys in another format", HelpGroup.SHOWING,
+                words=("key-format",), argument=Argument("FORMAT", names=_complete_format), is_local=True,
+                where=_OPEN, keywords="serde, uuid, windowed"),
+        Command("value-format", "", "value format", "display and search values in another format", HelpGroup.SHOWING,
+                words=("value-format",), argument=Argument("FORMAT", names=_complete_format), is_local=True,
+                where=_OPEN, keywords="serde, msgpack, messagepack"),
         Command("find-elsewhere", "F", "trace", "search other topics for this key or trace ID", HelpGroup.MOVING,
                 words=("trace",), is_local=True, in_replay=False, where=_SELECT,
                 keywords="correlation id, trace id, search across topics, search all topics, search multiple topics"),

@@ -42,6 +42,7 @@ _SCHEMA_KEY: Final = re.compile(_LENGTH + _LATER_SCHEMA_KEY.pattern, re.DOTALL)
 """Like `_LATER_SCHEMA_KEY`, but for the first record of a batch."""
 _WITHOUT_KEY: Final = re.compile(_LENGTH + _BEFORE_KEY + rb"[\x00\x01]")
 """The pattern for a batch's first record if its key is null or empty."""
+_UP_TO_KEY: Final = re.compile(_LENGTH + _BEFORE_KEY)
 _ID_START: Final = re.compile(rb"\0\0")
 """The first bytes of a schema-encoded key, as long as the registry has fewer than 16 million schemas."""
 _MAX_BYTES_BEFORE_ID: Final = 23
@@ -236,6 +237,22 @@ def has_schema_values(data: bytes, batch: RecordBatch, body: bytes | None) -> bo
         return True
     at += value
     return content.find(VALUE_HEADER, at, min(end, at + _HEADER_SEARCH_BYTES)) >= 0
+
+
+def first_key_and_value(content: bytes, start: int, *, with_value: bool) -> tuple[bytes | None, bytes | None]:
+    """Return the key and value of the magic 2 record at `start`. Each is None if it is null, empty or unreadable."""
+    found = _UP_TO_KEY.match(content, start)
+    if found is None:
+        return None, None
+    try:
+        size, at = _read_varint(content, found.end())
+        key = bytes(content[at : at + size]) if size > 0 else None
+        if not with_value:
+            return key, None
+        size, at = _read_varint(content, at + max(size, 0))
+    except IndexError:
+        return None, None
+    return key, bytes(content[at : at + size]) if size > 0 else None
 
 
 def _read_varint(content: bytes, at: int) -> tuple[int, int]:

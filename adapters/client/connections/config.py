@@ -15,6 +15,7 @@ from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
+    from ktui.adapters.common.data_formats import DecoderCommand
     from ktui.adapters.common.masking import MaskRule
     from ktui.adapters.common.schema_file import SchemaFile
 
@@ -115,6 +116,8 @@ class ConnectionConfig:
     """The metrics URL of each broker by ID: Prometheus text (`http…/metrics`) or Jolokia (`http…/jolokia`)."""
     is_dry_run: bool = False
     """Whether changes are only planned. The executor then refuses to apply them."""
+    decoder_commands: tuple[DecoderCommand, ...] = ()
+    """The programs that decode the records of some topics."""
 
     def security_for_brokers(self) -> Security:
         """Return the security settings for connections to brokers. Raises ConfigError."""

@@ -83,6 +83,20 @@ def decompress(codec: int, data: memoryview) -> bytes:
     raise BatchTooLargeError(len(data))
 
 
+def decompress_up_to(codec: int, data: bytes, limit: int) -> bytes | None:
+    """Decompress GZIP or ZSTD data, or return None if it exceeds `limit` bytes. Raises ValueError if it is corrupt."""
+    module, view = {GZIP: cramjam.gzip, ZSTD: cramjam.zstd}[codec], memoryview(data)
+    try:
+        if max_decompressed_size(codec, view) <= limit:
+            return bytes(module.decompress(view))
+        buffer = bytearray(limit)
+        return bytes(memoryview(buffer)[: module.decompress_into(view, buffer)])
+    except (cramjam.DecompressionError, struct.error, LookupError) as error:
+        if _BUFFER_FULL_MESSAGE in str(error):
+            return None
+        raise ValueError(str(error)) from error
+
+
 def max_decompressed_size(codec: int, data: memoryview) -> int:
     """Return an upper bound on the decompressed size. Raises ValueError or struct.error for malformed data."""
     bound = _SIZE_BOUNDS.get(codec)

@@ -1,16 +1,28 @@
-"""The single path from record bytes to text: decodes with a schema if there is one, and applies masks."""
+"""The single path from record bytes to text: decodes with a command, a schema or a format, and applies masks."""
 
 from __future__ import annotations
 
 import importlib
 import json
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from copy import copy
+from dataclasses import replace
 from typing import Final, NoReturn
 
+from ktui.adapters.common.data_formats import (
+    TEXT_FORMATS,
+    DataFormat,
+    DecoderCommand,
+    RecordFormats,
+)
 from ktui.adapters.common.decoded_text import NULL, DecodedText, RecordPart, SchemaReader, TextForm
 from ktui.adapters.common.masking import MASK, NO_MASKS, Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.schema_ids import PREFIX, schema_id
+from ktui.adapters.records.decoding.command import DecoderCommandError, DecoderProcess
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.decoding.connect_json import unwrap_envelope
+from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES, needs_format, read_format, read_scalar
 from ktui.adapters.records.decoding.internal_json import DECODED_INTERNAL_TOPICS, read_internal_record
 from ktui.adapters.records.decoding.plain import decode_prefix, read_plain
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema, SubjectSchemaId
@@ -20,7 +32,7 @@ from ktui.adapters.records.record import Record
 from ktui.aliases import method_aliases
 
 MAX_DECODE_BYTES: Final = 1 << 20
-"""The maximum size of a key or value that is decoded with a schema. Larger ones are shown as raw bytes."""
+"""The maximum size of a key or value that is decoded for a list row. Larger ones are shown as raw bytes."""
 _MODULES: Final = {
     "AVRO": (TextForm.AVRO, "ktui.adapters.records.decoding.avro"),
     PROTOBUF: (TextForm.PROTOBUF, "ktui.adapters.records.decoding.protobuf"),
@@ -46,12 +58,25 @@ class Decoder:
         registry: SchemaRegistry | None = None,
         masks: Masks = NO_MASKS,
         on_change: Callable[[], object] = lambda: None,
+        formats: RecordFormats = TEXT_FORMATS,
+        commands: Sequence[DecoderCommand] = (),
     ) -> None:
         """Create a decoder. `on_change` is called when a pending schema has loaded or failed to load."""
         self.on_change = on_change
         self._registry = registry
         self._masks = masks
         self._readers: dict[Schema, tuple[TextForm, SchemaReader] | str] = {}
+        self.formats = formats
+        self.command_error: DecoderCommandError | None = None
+        """The failure of a decoder command during the last `prepare`, if any."""
+        self._commands = CommandReader(commands, has_masks=bool(masks.rules))
+        self._max_bytes = MAX_DECODE_BYTES
+
+    def for_whole_records(self) -> Decoder:
+        """Return a decoder with the same caches that also decodes records that are too large for a list row."""
+        decoder = copy(self)
+        decoder._max_bytes = MAX_WHOLE_BYTES
+        return decoder
 
     def read(
         self, data: bytes | None, topic: str, part: RecordPart, most: int | None = None, headers: Headers = ()
@@ -63,21 +88,64 @@ class Decoder:
         """
         if data is None:
             return NULL
-        reference = self._find_schema(data, topic, part, headers)
         if not self.is_masked(topic, part, headers):
-            return self._decode_unmasked(data, reference, most)
-        if len(data) > MAX_DECODE_BYTES:
+            reading = self._interpret(data, topic, part, headers, most)
+        elif len(data) > self._max_bytes:
             note = "too large to mask individual fields"
             return DecodedText(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
-        return self._masks.apply(self._decode_unmasked(data, reference), topic, part, headers)
+        else:
+            reading = self._masks.apply(self._interpret(data, topic, part, headers), topic, part, headers)
+        # Masks apply first, because their paths may include the envelope.
+        is_kept = self.formats.of(part) is DataFormat.TEXT or reading.is_by_schema or reading.note
+        return reading if is_kept else unwrap_envelope(reading)
 
     def read_part(self, record: Record, part: RecordPart, most: int | None = None) -> DecodedText:
         """Decode and mask the key or value of a record, including records of Kafka's internal topics."""
-        internal = read_internal_record(record, part)
-        if internal is None:
-            data = record.key if part is RecordPart.KEY else record.value
-            return self.read(data, record.topic, part, most, record.headers)
-        return self._masks.apply(internal, record.topic, part)
+        internal = None if self.formats.of(part).is_explicit else read_internal_record(record, part)
+        if internal is not None:
+            return self._masks.apply(internal, record.topic, part)
+        data = record.key if part is RecordPart.KEY else record.value
+        if data and record.cut and part is RecordPart.VALUE and self.has_format(record, part):
+            reading = _read_with_note(data, "too large for the list; open the record to decode it", most)
+            return self._masks.apply(reading, record.topic, part, record.headers)
+        return self.read(data, record.topic, part, most, record.headers)
+
+    def read_header(self, value: bytes | None) -> DecodedText | None:
+        """Decode a header that is a binary number or UUID, if formats are detected. Otherwise return None."""
+        return read_scalar(value) if value and self.formats.detects_headers else None
+
+    def has_format(self, record: Record, part: RecordPart) -> bool:
+        """Return whether a format or a decoder command may display the key or value differently from its bytes."""
+        data = record.key if part is RecordPart.KEY else record.value
+        if not data:
+            return False
+        return needs_format(data, self.formats.of(part), part) or bool(self._process(record.topic, part))
+
+    def _process(self, topic: str, part: RecordPart) -> DecoderProcess | None:
+        """Return the decoder command for a topic's keys or values, unless an explicit format overrides it."""
+        process = self._commands.process_for(topic, part)
+        return None if process is None or self.formats.of(part).is_explicit else process
+
+    def _interpret(
+        self, data: bytes, topic: str, part: RecordPart, headers: Headers, most: int | None = None
+    ) -> DecodedText:
+        """Decode data without masking it: with its decoder command, or else its schema, or else its format."""
+        reference = self._find_schema(data, topic, part, headers)
+        by_schema = None if reference is None else self._decode_unmasked(data, reference, most)
+        if by_schema is not None and by_schema.is_by_schema:
+            return by_schema
+        try:
+            if data and (process := self._process(topic, part)):
+                return self._commands.read(process, data) or _read_with_note(
+                    data, self._commands.request(process, data, self.on_change), most
+                )
+            reading = read_format(data, self.formats.of(part), part, self._max_bytes)
+        except ValueError as error:
+            return by_schema or _read_with_note(data, str(error), most)
+        if reading is None:
+            return by_schema or _read_prefix(data, most)
+        # A long or a UUID can start like a schema ID.
+        return reading if by_schema is None else replace(reading, note=by_schema.note)
 
     def is_decoded(self, record: Record, part: RecordPart) -> bool:
         """Return whether the key or value has a schema or is in a known internal Kafka format."""
@@ -127,7 +195,10 @@ class Decoder:
         return self._find_schema(data, topic, part, headers) is not None
 
     async def prepare(self, records: Iterable[Record]) -> None:
-        """Wait until every schema that these records use has loaded or failed to load."""
+        """Wait until every schema that these records use has loaded or failed, and decoder commands have run."""
+        if self._commands.commands:
+            records = list(records)
+            await self._run_commands(records)
         if self._registry is None:
             return
         parts = (
@@ -138,13 +209,29 @@ class Decoder:
         )
         await self._registry.ready({reference.schema for reference in parts if reference is not None})
 
+    async def _run_commands(self, records: Sequence[Record]) -> None:
+        """Pass the records to their decoder commands, and keep any failure in `command_error`."""
+        self.command_error = None
+        try:
+            await self._commands.prepare(
+                (process, data)
+                for record in records
+                for part, data in (
+                    (RecordPart.KEY, record.key),
+                    (RecordPart.VALUE, None if record.cut else record.value),
+                )
+                if data and (process := self._process(record.topic, part))
+            )
+        except DecoderCommandError as error:
+            self.command_error = error
+
     def _find_schema(
         self, data: bytes, topic: str, part: RecordPart, headers: Headers
     ) -> WriterSchema | None:
         """Return the reference to the data's schema, or None if it has none or no schemas are configured."""
         return (
             None
-            if self._registry is None
+            if self._registry is None or self.formats.of(part).is_explicit or self._process(topic, part)
             else resolve_writer_schema(self._registry, data, topic, part, headers)
         )
 
@@ -157,8 +244,9 @@ class Decoder:
         found = self._registry.get(reference.schema, self.on_change)
         if isinstance(found, UnavailableSchema):
             return _read_with_note(data, found.reason, most)
-        if len(data) > MAX_DECODE_BYTES:
-            return _read_with_note(data, f"too large to decode with schema {reference.schema}", most)
+        if len(data) > self._max_bytes:
+            note = f"too large to decode with schema {reference.schema} (over {self._max_bytes >> 20} MiB)"
+            return _read_with_note(data, note, most)
         reader = self._get_reader(found)
         if isinstance(reader, str):
             return _read_with_note(data, f"schema {reference.schema}: {reader}")

@@ -87,7 +87,7 @@ class _NonBlockingDecoder:
     def __init__(self, registry: SchemaRegistry, topic: str) -> None:
         self._registry = registry
         self._topic = topic
-        self._decoder = Decoder(registry)
+        self._decoder = Decoder(registry).for_whole_records()
 
     def decode(self, data: bytes | None, part: RecordPart, headers: Headers) -> DecodedText | None:
         """Decode a key or value, or return None if it has no schema. Raises `EvaluationPendingError` while the

@@ -166,6 +166,8 @@ def _candidate_payloads(
 
 
 def _decoded_section(document: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return the `decoded` object of an exported record, or an empty dict."""
+    """Return the `decoded` object of an exported record, without the parts that were decoded without a schema."""
     decoded = document.get("decoded")
-    return decoded if isinstance(decoded, dict) else {}
+    if not isinstance(decoded, dict):
+        return {}
+    return {name: content for name, content in decoded.items() if f"{name}_format" not in decoded}

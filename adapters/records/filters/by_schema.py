@@ -13,6 +13,7 @@ from ktui.adapters.records.filters.conditions import (
     Condition,
     DecodedKeyCondition,
     DecodedValueCondition,
+    DisplayedCondition,
     JsonCondition,
     KeyContains,
     KeyIs,
@@ -71,7 +72,7 @@ def apply_decoders(condition: Condition, read: ReadJson, texts: TextDecoders = N
 def leaf_conditions(condition: Condition) -> Iterator[Condition]:
     """Yield the individual conditions inside a negation, conjunction or disjunction, recursively."""
     match condition:
-        case Negation():
+        case Negation() | DisplayedCondition():
             yield from leaf_conditions(condition.inner)
         case AllOf() | AnyOf():
             for part in condition.parts:

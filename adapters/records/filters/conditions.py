@@ -15,6 +15,7 @@ from ktui.adapters.parsing.json_fields import ABSENT, Expression, try_parse_json
 from ktui.adapters.parsing.safe_regex import safe_search
 from ktui.adapters.records.filters.needles import encode_length, regex_needles
 from ktui.adapters.records.filters.traces import extract_traces, is_same_trace_id
+from ktui.adapters.records.keys import KeyFormat
 from ktui.frozen import frozen
 
 ReadJson = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], object]
@@ -61,6 +62,8 @@ class KeyIs:
     """A condition that the key equals these bytes. None matches records without a key."""
 
     key: bytes | None
+    typed_as: KeyFormat = field(default=KeyFormat.TEXT, compare=False, repr=False)
+    """The format in which the user typed the key. Only text and UUIDs can be stored as other bytes."""
 
     @property
     def needles(self) -> tuple[bytes, ...]:
@@ -146,11 +149,11 @@ class DecodedKeyCondition:
         text = self.read(key, record.headers)
         # Strings are displayed in quotes, so users may include the quotes.
         return text is not None and any(
-            self.inner.holds(_PartialRecord(_encode_utf8(variant))) for variant in (text, f'"{text}"')
+            self.inner.holds(PartialRecord(_encode_utf8(variant))) for variant in (text, f'"{text}"')
         )
 
 
-class _PartialRecord(NamedTuple):
+class PartialRecord(NamedTuple):
     """A stand-in record that holds only a key or a value, for testing conditions against decoded text."""
 
     key: bytes | None
@@ -237,7 +240,7 @@ class DecodedValueCondition:
             return False
         text = self.read(value, record.headers)
         return text is not None and any(
-            self.inner.holds(_PartialRecord(None, _encode_utf8(variant))) for variant in (text, f'"{text}"')
+            self.inner.holds(PartialRecord(None, _encode_utf8(variant))) for variant in (text, f'"{text}"')
         )
 
 
@@ -358,9 +361,13 @@ class JsonCondition:
     read: ReadJson = field(default=lambda value, headers: try_parse_json(value), compare=False, repr=False)
     needles: ClassVar[tuple[bytes, ...]] = ()
     """Empty, because JSON can encode the same text in several ways."""
+    as_displayed: Callable[[RecordContents], bool] | None = field(default=None, compare=False, repr=False)
+    """The test that a running tail uses instead, which knows the format of the values."""
 
     def holds(self, record: RecordContents) -> bool:
         """Return whether the record's value is JSON that satisfies the expression."""
+        if self.as_displayed is not None:
+            return self.as_displayed(record)
         document = self.read(record.value, record.headers) if record.value else ABSENT
         return document is not ABSENT and self.expression.holds(document)
 
@@ -405,15 +412,37 @@ class AnyOf:
         return any(part.holds(record) for part in self.parts)
 
 
-KEY_CONDITIONS = KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition
+@frozen
+class DisplayedCondition:
+    """A wrapper that tests a condition against the record as it is displayed. See `records/matching/`."""
+
+    inner: Condition
+    holds: Callable[[RecordContents], bool] = field(compare=False, repr=False)
+    needles: tuple[bytes, ...] = ()
+    """The needles for the batches that the filter's interpreter does not need to decode."""
+
+
+@frozen
+class DisplayedKeyCondition(DisplayedCondition):
+    """A `DisplayedCondition` that inspects only the key."""
+
+
+KEY_CONDITIONS = KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | DisplayedKeyCondition
 """The condition types that inspect only the key."""
 Condition = (
     KeyIs | KeyStarts | KeyContains | KeyMatches | DecodedKeyCondition | ValueIs | ValueContains
     | ValueMatches | AnyContains
     | DecodedValueCondition | HasHeader | HeaderIs | HeaderContains | HeaderMatches | InTimeRange
     | JsonCondition | Negation | AllOf
-    | AnyOf | HasTrace
+    | AnyOf | HasTrace | DisplayedCondition
 )  # fmt: skip
+
+
+def unwrap(condition: Condition) -> Condition:
+    """Return a condition as the user wrote it, without the wrappers that decode."""
+    while isinstance(condition, DisplayedCondition | DecodedKeyCondition | DecodedValueCondition):
+        condition = condition.inner
+    return condition
 
 
 def _decode_utf8(data: bytes) -> str:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from typing import Final
+from typing import Final, Protocol
 
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
@@ -22,6 +22,7 @@ from ktui.adapters.records.filters.conditions import (
     Condition,
     DecodedKeyCondition,
     DecodedValueCondition,
+    DisplayedKeyCondition,
     InTimeRange,
     KeyIs,
     ReadJson,
@@ -32,6 +33,30 @@ from ktui.aliases import method_aliases
 
 _MAX_ALTERNATIVES: Final = 8
 """The maximum number of needle sets to search for. With more, testing each record is just as fast."""
+
+
+class Interpreter(Protocol):
+    """What a running filter knows about the formats of its topic. See `records/matching/matcher.py`."""
+
+    uses_command: bool
+
+    @property
+    def inspects_batches(self) -> bool: ...
+
+    @property
+    def is_conclusive(self) -> bool: ...
+
+    def needs_decoding(self, content: bytes, start: int, end: int) -> bool: ...
+
+    def count_tested(self, records: Sequence[RecordContents]) -> None: ...
+
+    def stored_key(self, key: bytes, samples: Iterable[bytes]) -> bytes | None: ...
+
+    def prefetch(
+        self, records: Sequence[RecordContents], missing: EvaluationPendingError
+    ) -> EvaluationPendingError: ...
+
+    def explain(self, *, has_matches: bool) -> Iterator[str]: ...
 
 
 @method_aliases(
@@ -55,6 +80,7 @@ class Filter:
     """The partitions to read, or None for all."""
     text: str = ""
     """The filter as the user typed it, for display."""
+    interpreter: Interpreter | None = field(default=None, compare=False, repr=False)
 
     @cached_property
     def needles(self) -> tuple[bytes, ...]:
@@ -85,11 +111,12 @@ class Filter:
 
     def _required_keys(self) -> list[bytes | None]:
         """Return the keys of all exact-key conditions, except those whose bytes depend on a schema file."""
+        conditions = (c.inner if isinstance(c, DisplayedKeyCondition) else c for c in self.conditions)
         plain = (
             condition.inner
             if isinstance(condition, DecodedKeyCondition) and not condition.reads_all
             else condition
-            for condition in self.conditions
+            for condition in conditions
         )
         return [condition.key for condition in plain if isinstance(condition, KeyIs)]
 
@@ -160,9 +187,12 @@ class Filter:
         value.
         """
         try:
-            return all(condition.holds(contents) for condition in self.conditions)
+            for condition in self.conditions:  # This runs for every record, and `all` is much slower.
+                if not condition.holds(contents):
+                    return False
         except RegexTimeoutError as slow:
             raise EvaluationPendingError(partial(_finish_slow_match, slow)) from None
+        return True
 
     def matches(self, record: Record) -> bool:
         """Return whether a record is in an included partition and satisfies all conditions."""

@@ -43,7 +43,7 @@ def numeric_key_hint(wanted: Filter, *, samples: int, bits: int | None) -> str |
 
 def _condition_hints(conditions: Iterable[c.Condition]) -> Iterator[str]:
     """Yield a hint for each condition that looks like a syntax mistake, including nested conditions."""
-    listed = tuple(conditions)
+    listed = tuple(map(c.unwrap, conditions))
     for condition, following in pairwise((*listed, None)):
         match condition:
             case c.Negation(inner):
@@ -52,8 +52,6 @@ def _condition_hints(conditions: Iterable[c.Condition]) -> Iterator[str]:
                 yield from _condition_hints(parts)
             case c.AnyContains(part):
                 yield from _search_text_hints(_decode_utf8(part), following)
-            case c.DecodedKeyCondition(inner) | c.DecodedValueCondition(inner):
-                yield from _condition_hints((inner,))
             case c.KeyIs(bytes() as key):
                 yield from _key_list_hints(_decode_utf8(key))
             case c.KeyMatches(pattern) | c.ValueMatches(pattern) | c.HeaderMatches(_, pattern):

@@ -252,7 +252,7 @@ def _key_condition(operator: str, operand: Operand, form: str | None) -> c.Condi
         return c.KeyIs(None)
     data = key_bytes(text, KeyFormat(form or KeyFormat.TEXT))
     if operator == "=":
-        return c.KeyIs(data)
+        return c.KeyIs(data, KeyFormat(form or KeyFormat.TEXT))
     return c.KeyStarts(data) if operator == "^=" else c.KeyContains(data)
 
 

@@ -12,6 +12,8 @@ _HEX: Final = "[0-9a-fA-F]"
 _TRACEPARENT: Final = re.compile(rf"{_HEX}{{2}}-({_HEX}{{32}})-{_HEX}{{16}}-{_HEX}{{2}}(?:-.*)?")
 _TRACE_PATTERNS: Final = {
     "traceparent": _TRACEPARENT,
+    "ce_traceparent": _TRACEPARENT,
+    "ce-traceparent": _TRACEPARENT,
     "b3": re.compile(rf"({_HEX}{{16,32}})-{_HEX}{{16}}(?:-.*)?"),
     "x-b3-traceid": re.compile(rf"({_HEX}{{16,32}})"),
     "uber-trace-id": re.compile(rf"({_HEX}{{1,32}})(?::|%3[Aa]).*"),

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import islice
-from math import log2
+from math import log2, sqrt
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.schema_ids import has_schema_prefix
@@ -112,6 +112,10 @@ class PartitionerLearner:
         """Return the number of distinct keys sampled."""
         return len(self._keys)
 
+    @property
+    def sampled_keys(self) -> Iterable[bytes]:
+        return self._keys
+
     def _integer_bits(self) -> int | None:
         """Return the width of the keys if all have the size of one integer type and some are not text."""
         is_uniform = self._has_binary_key and len(self._key_sizes) == 1
@@ -158,11 +162,16 @@ class PartitionerLearner:
 
     def evidence(self, key: bytes) -> PartitionerEvidence:
         """Return the predicted partition of a key, or the reason why all partitions must be read."""
+        return self.predict(None if self.knows_schemas and is_text_key(key) else key)
+
+    def predict(self, key: bytes | None) -> PartitionerEvidence:
+        """Return the evidence for a key's serialized bytes, which are None if they are unknown."""
         base = PartitionerEvidence(samples=self.samples, keys=self.keys, integer_bits=self._integer_bits())
         if self.count == 1:
             return base
-        if self.knows_schemas and is_text_key(key):
-            return self._inconclusive(base, "keys use a schema, so the key's partition is unknown")
+        if key is None:
+            reason = "keys use a schema" if self.knows_schemas else "keys are not plain text"
+            return self._inconclusive(base, f"{reason}, so the key's partition is unknown")
         if not self._viable:
             return self._inconclusive(base, self._explain_mismatch())
         if not key and _LIBRDKAFKA in self._viable:
@@ -227,12 +236,16 @@ def _explain_mismatch(pairs: list[tuple[int, bytes]], count: int) -> str:
     growth = PartitionGrowthDetector(best, count)
     misplaced = sum(growth.observe(partition, key) for partition, key in pairs)
     matching = len(pairs) - misplaced
+    no_match = f"no known partitioner matches the {len(pairs)} sampled keys"
     if matching * 2 < len(pairs):
-        return f"no known partitioner matches the {len(pairs)} sampled keys"
+        return no_match
     share = f"{best} matches {matching} of {len(pairs)} keys"
     earlier_count = growth.candidate
     if earlier_count is not None and misplaced > 1:
         return f"{share}; the rest match an earlier count of {earlier_count} partitions, so partitions were added"
+    # Any partitioner places one key in `count` correctly by chance. Allow three standard deviations.
+    if matching <= (len(pairs) + 3 * sqrt(len(pairs) * (count - 1))) / count:
+        return no_match
     return f"{share}, so either several partitioners are in use or partitions were added"
 
 

@@ -155,7 +155,9 @@ class TailContext:
         if self.learner is None:
             self.evidence = PartitionerEvidence(why_all=self.why_distrusted)
             return
-        evidence = self.learner.evidence(key)
+        interpreter = self.filter.interpreter
+        stored = key if interpreter is None else interpreter.stored_key(key, self.learner.sampled_keys)
+        evidence = self.learner.evidence(key) if stored == key else self.learner.predict(stored)
         if self.spec.reads_all_partitions:
             reason = evidence.why_all if evidence.samples else None
             evidence = replace(evidence, partition=None, why_all=reason or "all partitions were requested")
@@ -328,7 +330,7 @@ class TailContext:
     def view(self) -> TailSnapshot:
         """Return an immutable snapshot of the tail's current state."""
         now = asyncio.get_running_loop().time()
-        counts = self.counts()
+        counts, interpreter = self.counts(), self.filter.interpreter
         return TailSnapshot(
             spec=self.spec,
             state=self.state,
@@ -342,6 +344,7 @@ class TailContext:
             sentence=self.sentence,
             filter_revision=self.filter_revision,
             is_read_through=self._is_read_through(),
+            hints=() if interpreter is None else tuple(interpreter.explain(has_matches=bool(self.matched))),
         )
 
     def _is_read_through(self) -> bool:
@@ -353,6 +356,8 @@ class TailContext:
         if self.has_predicted_partition and not self.matched:
             return False
         if not selected or self.lost or self.damaged or self.has_undecoded or is_first_match_pending:
+            return False
+        if self.filter.interpreter is not None and not self.filter.interpreter.is_conclusive:
             return False
         return all(cursor.is_read_through for cursor in selected)
 

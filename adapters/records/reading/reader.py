@@ -27,6 +27,7 @@ from ktui.adapters.client.requests.fetch_wire import (
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, WrongClusterError
 from ktui.adapters.common.steps import StepTimer
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records.decoding.command import DecoderCommandError
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
@@ -386,9 +387,11 @@ class BrokerReader:
         await asyncio.sleep(seconds)
 
     async def _scan_or_fail(self, jobs: Sequence[ScanJob], generation: int) -> None:
-        """Scan the jobs, and fail the tail if a regular expression takes too long."""
+        """Scan the jobs, and fail the tail if a regular expression takes too long or a decoder command fails."""
         try:
             await self._scan_jobs(jobs, generation)
+        except DecoderCommandError as error:
+            self._context.fail(error)
         except RegexTimeoutError as error:
             self._context.fail(AdapterError(str(error)))
 

@@ -96,7 +96,7 @@ class ScanJob:
         if _is_parsing_faster(wanted, size, sum(batch.records for batch in self.batches)):
             return False
         return all(self._get_search(needles).is_in_none for needles in wanted.needle_sets) and not any(
-            _needs_schema_decoding(self.data, batch, None, wanted) for batch in self.batches
+            _needs_decoding(self.data, batch, None, wanted) for batch in self.batches
         )
 
     def _get_search(self, needles: tuple[bytes, ...]) -> _NeedleSearch:
@@ -191,14 +191,20 @@ def _filter_records(
             record_filter, matching, tested = scan_filter.filter, [], 0
             if record_filter.matches_all:
                 return raws
+        interpreter = record_filter.interpreter
         try:
             for raw in raws[tested:] if tested else raws:
                 if record_filter.holds(raw):
                     matching.append(raw)
                 tested += 1
         except EvaluationPendingError as missing:
-            yield ScanStep(0, missing=missing)
+            if interpreter is not None and interpreter.uses_command:
+                yield ScanStep(0, missing=interpreter.prefetch(raws[tested:], missing))
+            else:
+                yield ScanStep(0, missing=missing)
         else:
+            if interpreter is not None:
+                interpreter.count_tested(raws)
             return matching
 
 
@@ -222,7 +228,7 @@ def _is_outside_time_range(batch: RecordBatch, record_filter: Filter) -> bool:
 
 def _may_match(job: ScanJob, batch: RecordBatch, record_filter: Filter, body: bytes | None) -> bool:
     """Return False if a batch lacks bytes that every matching record contains, and True otherwise."""
-    if not record_filter.needle_sets or _needs_schema_decoding(job.data, batch, body, record_filter):
+    if not record_filter.needle_sets or _needs_decoding(job.data, batch, body, record_filter):
         return True
     if _is_parsing_faster(record_filter, _batch_size(batch, body), batch.records):
         return True
@@ -234,10 +240,13 @@ def _may_match(job: ScanJob, batch: RecordBatch, record_filter: Filter, body: by
     return any(job._get_search(needles).may_be_in(batch) for needles in record_filter.needle_sets)
 
 
-def _needs_schema_decoding(
-    data: bytes, batch: RecordBatch, body: bytes | None, record_filter: Filter
-) -> bool:
-    """Return whether the filter must decode this batch with a schema, which makes a byte search unreliable."""
+def _needs_decoding(data: bytes, batch: RecordBatch, body: bytes | None, record_filter: Filter) -> bool:
+    """Return whether the filter must decode this batch, which makes a byte search unreliable."""
+    interpreter = record_filter.interpreter
+    if interpreter is not None and interpreter.inspects_batches:
+        records = (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
+        if interpreter.needs_decoding(*records):
+            return True
     if record_filter.reads_values and has_schema_values(data, batch, body):
         return True
     return record_filter.reads_keys and has_schema_keys(data, batch, body)

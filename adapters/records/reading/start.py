@@ -19,8 +19,10 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
-from ktui.adapters.records.filters.by_schema import TextDecoders
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.filters.by_schema import NO_TEXT_DECODERS, TextDecoders
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.matching.matcher import DisplayMatcher
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.engine import TailEngine
 from ktui.adapters.records.reading.lookup import TopicLookup
@@ -75,7 +77,7 @@ async def stream_tail(
     pool, receiver = cluster.pool.sibling(), RecordQueue()
     context = TailContext(spec, receiver)
     context.spec = replace(
-        spec, filter=make_filter_adapter(registry_for(cluster.target), context)(spec.filter)
+        spec, filter=make_filter_adapter(registry_for(cluster.target), context, cluster.target)(spec.filter)
     )
     engine = TailEngine(context, pool, create_topic_lookup(pool, cluster, spec.topic))
     task = asyncio.create_task(engine.run(), name=f"tail of {spec.topic}")
@@ -105,7 +107,7 @@ class LiveTail:
         self._pool: BrokerPool = cluster.pool.sibling()
         self._buffer = RecordBuffer(spec.kept_bytes, spec.longest_value)
         self._context = TailContext(spec, self._buffer)
-        self._with_decoders = make_filter_adapter(registry_for(cluster.target), self._context)
+        self._with_decoders = make_filter_adapter(registry_for(cluster.target), self._context, cluster.target)
         self._context.spec = replace(spec, filter=self._with_decoders(spec.filter))
         self._requested_filter = spec.filter
         self._lookup = create_topic_lookup(self._pool, cluster, spec.topic)
@@ -194,7 +196,9 @@ class LiveTail:
         has_excluded = context.seen > context.receiver.shown + len(context.order) and not wanted.narrows(
             context.filter
         )
-        is_reread = (
+        # Refiltering cannot wait for a decoder command at each record, but the scan can.
+        uses_command = wanted.interpreter is not None and wanted.interpreter.uses_command
+        is_reread = uses_command or (
             has_excluded and context.stopped is None and 0 < context.offsets_read <= _MAX_REREAD_OFFSETS
         )
         waiting = context.order.refilter(None if is_reread else wanted)
@@ -216,6 +220,8 @@ class LiveTail:
         context.update_evidence()
         context.select_partitions()
         context.wake.set()
+        if uses_command and context.stopped is not None:
+            self._restart_from(context.spec.start)
 
     def _restart_from(self, start: Start) -> None:
         """Discard the buffered records and read from a new start, restarting the engine if it has ended."""
@@ -223,7 +229,9 @@ class LiveTail:
         if context.stopped is not None and self._task is not None and not self._task.done():
             self._task.add_done_callback(lambda _: self._restart_from(start))
             return
-        context.spec = replace(context.spec, start=start)
+        context.spec = replace(
+            context.spec, start=start, filter=self._with_decoders(self._applied_spec.filter)
+        )
         context.receiver.restart(None)
         context.reset_counts(0)
         context.reset_positions()
@@ -299,12 +307,15 @@ def registry_for(target: ConnectionConfig) -> SchemaRegistry | None:
     return create_schema_registry(url, target.via, target.trust(url), target.schema_files)
 
 
-def make_filter_adapter(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filter], Filter]:
-    """Return a function that makes a filter decode keys and values with their schemas.
+def make_filter_adapter(
+    registry: SchemaRegistry | None, run: TailContext, target: ConnectionConfig | None = None
+) -> Callable[[Filter], Filter]:
+    """Return a function that makes a filter decode keys and values as they are displayed.
 
-    Data that cannot be decoded is reported in the tail's notes.
+    Data that cannot be decoded is reported in the tail's notes and hints. `target` provides the decoder commands.
     """
-    topic = run.spec.topic
+    topic, formats, target = run.spec.topic, run.spec.formats, target or ConnectionConfig()
+    commands = CommandReader(target.decoder_commands, has_masks=bool(target.mask_rules))
 
     def report_undecoded(message: str) -> None:
         """Add a note, and mark the search as inconclusive unless the value was simply not JSON."""
@@ -312,9 +323,22 @@ def make_filter_adapter(registry: SchemaRegistry | None, run: TailContext) -> Ca
         run.note_once(message)
 
     if registry is None or not registry.may_have_schema(topic):
-        return lambda wanted: wanted.with_decoders(
-            CachingJsonReader(None, report_undecoded), TextDecoders(make_raw_key_reader(report_undecoded))
-        )
+        fields, schemas = CachingJsonReader(None, report_undecoded), NO_TEXT_DECODERS
+        texts = TextDecoders(make_raw_key_reader(report_undecoded))
+    else:
+        fields, schemas = _schema_readers(registry, topic, report_undecoded)
+        texts = schemas
+    if formats.key.is_explicit or commands.process_for(topic, RecordPart.KEY):
+        texts = replace(texts, key=lambda key, headers: None, all_keys=False)
+    return lambda wanted: (
+        DisplayMatcher(wanted.with_decoders(fields, texts), topic, formats, schemas, commands).filter
+    )
+
+
+def _schema_readers(
+    registry: SchemaRegistry, topic: str, report_undecoded: Callable[[str], None]
+) -> tuple[CachingJsonReader, TextDecoders]:
+    """Return the functions that decode a topic's records with their schemas, to JSON and to text."""
     from ktui.adapters.records.decoding.json_values import KeyTextDecoder, ValueJsonDecoder, ValueTextDecoder
 
     has_keys, has_values = (registry.find_file(topic, part) is not None for part in RecordPart)
@@ -325,7 +349,7 @@ def make_filter_adapter(registry: SchemaRegistry | None, run: TailContext) -> Ca
         has_keys,
         has_values,
     )
-    return lambda wanted: wanted.with_decoders(fields, texts)
+    return fields, texts
 
 
 def create_topic_lookup(pool: BrokerPool, cluster: TailedCluster, topic: str) -> TopicLookup:

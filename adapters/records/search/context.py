@@ -75,6 +75,11 @@ class SearchContext(TailContext):
             progress=self._total_progress(snapshots, counts.records_per_s),
             notes=(*_merge_notes(snapshots)[-_MAX_NOTES:], *own.notes),
             topics=snapshots,
+            hints=tuple(
+                _merge_notes([replace(each, notes=each.hints, stopped=None) for each in snapshots])[
+                    :_MAX_NOTES
+                ]
+            ),
         )
 
     def _total_counts(self, counts: Sequence[TailCounts]) -> TailCounts:

@@ -122,7 +122,9 @@ class Search:
         registry = registry_for(self._cluster.target)
         context.add(names)
         for (name, topic), pool in zip(context.topics.items(), cycle(self._pools)):
-            topic.spec = replace(topic.spec, filter=make_filter_adapter(registry, topic)(topic.filter))
+            topic.spec = replace(
+                topic.spec, filter=make_filter_adapter(registry, topic, self._cluster.target)(topic.filter)
+            )
             topic.patience_s = FETCH_TIMEOUT_S  # The fetch may only be queued behind other topics.
             self._engines.append(TailEngine(topic, pool, create_topic_lookup(pool, self._cluster, name)))
 

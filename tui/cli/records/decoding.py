@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import (
+    TEXT_FORMATS,
+    RecordFormats,
+)
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import create_schema_registry
 
 
-def create_decoder(target: ConnectionConfig) -> Decoder:
-    """Create a decoder with the target's Schema Registry, schema files and masks."""
+def create_decoder(target: ConnectionConfig, formats: RecordFormats = TEXT_FORMATS) -> Decoder:
+    """Create a decoder with the target's Schema Registry, schema files, decoder commands and masks."""
     url = target.schema_registry
     registry = create_schema_registry(url, target.via, target.trust(url), target.schema_files)
-    return Decoder(registry, DeadLetterMasks(target.mask_rules))
+    masks = DeadLetterMasks(target.mask_rules)
+    return Decoder(registry, masks, formats=formats, commands=target.decoder_commands).for_whole_records()

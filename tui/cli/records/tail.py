@@ -11,6 +11,10 @@ from typing import Any, TypeVar
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import (
+    DataFormat,
+    RecordFormats,
+)
 from ktui.adapters.records.filters import conditions
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.parser import compile_regex, parse_filter, parse_partition_list
@@ -24,6 +28,7 @@ from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Bytes
 
 T = TypeVar("T")
+_TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of the conditions to --where."
 
 
 @click.command(cls=CliCommand)
@@ -36,10 +41,19 @@ T = TypeVar("T")
 )
 @click.option(
     "--key-format",
-    type=click.Choice([str(form) for form in KeyFormat]),
+    type=click.Choice([str(form) for form in DataFormat], case_sensitive=False),
+    metavar="FORMAT",
     default="text",
     show_default=True,
-    help="Format for parsing --key and for displaying keys.",
+    help=f"Display and search keys in this format: {', '.join(DataFormat)}. auto detects it, as the console does.",
+)
+@click.option(
+    "--value-format",
+    type=click.Choice([str(form) for form in DataFormat], case_sensitive=False),
+    metavar="FORMAT",
+    default="text",
+    show_default=True,
+    help="Display and search values in this format. The choices are those of --key-format.",
 )
 @click.option(
     "--trace",
@@ -130,8 +144,8 @@ def tail(
         from ktui.adapters.records.decoding.schemas import validate_registry_url
 
         target = replace(target, schema_registry=validate_registry_url(schema_registry))
-    spec, key_form = build_tail_spec(topic=",".join(topics), **given), TextForm(given["key_format"])
-    run_command(lambda: tail_topic(target, spec, as_json=as_json, key_form=key_form))
+    spec = build_tail_spec(topic=",".join(topics), **given)
+    run_command(lambda: tail_topic(target, spec, as_json=as_json, key_form=TextForm.TEXT))
 
 
 def build_tail_spec(
@@ -149,18 +163,17 @@ def build_tail_spec(
     follows: bool,
     isolation: str,
     trace: str | None = None,
+    value_format: str = "text",
 ) -> TailSpec:
     """Build a `TailSpec` from the command-line options. Raises UsageError if they are invalid or contradictory."""
     if key is not None and key_regex is not None:
-        raise click.UsageError(
-            "--key and --key-regex cannot be used together. Move one of the conditions to --where."
-        )
+        raise click.UsageError(_TWO_KEY_OPTIONS)
     now_ms = time.time_ns() // 1_000_000
     filters = []
     if partitions:
         filters.append(Filter((), _parse_option(parse_partition_list, ",".join(partitions))))
     if key is not None:
-        filters.append(Filter((conditions.KeyIs(_parse_option(key_bytes, key, KeyFormat(key_format))),)))
+        filters.append(Filter((_key_condition(key, key_format),)))
     if key_regex is not None:
         filters.append(Filter((conditions.KeyMatches(_parse_option(compile_regex, key_regex)),)))
     if trace is not None:
@@ -179,7 +192,14 @@ def build_tail_spec(
         max_records=most,
         bytes_per_s=bytes_per_s or (DEFAULT_BYTES_PER_S if follows else None),
         isolation=Isolation(isolation),
+        formats=RecordFormats(DataFormat(key_format), DataFormat(value_format)),
     )
+
+
+def _key_condition(key: str, key_format: str) -> conditions.KeyIs:
+    """Build the condition for --key. In a format without one fixed encoding, the key is typed as it is displayed."""
+    form = KeyFormat(key_format) if key_format in set(KeyFormat) else KeyFormat.TEXT
+    return conditions.KeyIs(_parse_option(key_bytes, key, form), form)
 
 
 def _parse_option(parse: Callable[..., T], *given: Any) -> T:

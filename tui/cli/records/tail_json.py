@@ -29,7 +29,7 @@ def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
         "lost": counts.lost,
         "damaged": counts.damaged,
         "held_back": counts.held_back,
-        "notes": list(view.notes),
+        "notes": [*view.notes, *view.hints],
         "from": iso_utc(start.at_ms) if isinstance(start, Since) else str(start),
     }
     return document | _multi_topic_fields(view) if view.topics else document

@@ -17,10 +17,14 @@ from typing import TYPE_CHECKING, Final, Protocol
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.data_formats import (
+    TEXT_FORMATS,
+    RecordFormats,
+)
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
-from ktui.adapters.records.filters.hints import numeric_key_hint, syntax_hint
+from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.start import TailedCluster, stream_tail
@@ -125,7 +129,7 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
     brokers.pool.shares_connections = True
     engine: ActiveTail | None = None
     output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
-    decoder = _create_decoder(target, spec.topic)
+    decoder = _create_decoder(target, spec.topic, spec.formats)
     progress = SearchProgress(is_wanted=not as_json)
     printer = _RecordPrinter(
         output, _record_formatter(decoder, columns, as_json=as_json, key_form=key_form), decoder
@@ -152,6 +156,9 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
         raise
     finally:
         await brokers.close()
+    if not as_json and printer.first is not None and not engine.view.hints:
+        for hint in tail_text.format_hints(printer.first, decoder):
+            print_error(f"note: {hint}")
     return _finish(engine, as_json=as_json)
 
 
@@ -205,14 +212,16 @@ def _record_formatter(
     return partial(tail_text.record_line, width=width, decoder=decoder, key_form=key_form, between=columns)
 
 
-def _create_decoder(target: ConnectionConfig, topic: str) -> Decoder | None:
-    """Create the record decoder, or return None if there are no schemas, masks or internal topics to decode."""
-    has_schemas = bool(target.schema_registry or target.schema_files)
-    if not (target.mask_rules or has_schemas or _may_be_internal(topic)):
+def _create_decoder(
+    target: ConnectionConfig, topic: str, formats: RecordFormats = TEXT_FORMATS
+) -> Decoder | None:
+    """Create the record decoder, or return None if there are no formats, schemas, masks or internal topics."""
+    has_schemas = bool(target.schema_registry or target.schema_files or target.decoder_commands)
+    if formats == TEXT_FORMATS and not (target.mask_rules or has_schemas or _may_be_internal(topic)):
         return None
     from ktui.tui.cli.records.decoding import create_decoder
 
-    return create_decoder(target)
+    return create_decoder(target, formats)
 
 
 def _may_be_internal(topics: str) -> bool:
@@ -232,16 +241,21 @@ class _RecordPrinter:
         self._format_record = line
         self._decoder = decoder
         self._is_printing = False
+        self.first: Record | None = None
         self.begun = 0
         """The number of records passed to standard output. After an interrupt, any later matches count as dropped."""
 
     async def print(self, records: Sequence[Record]) -> None:
         """Decode, format and write the records in batches."""
         self._is_printing = True
-        if self._decoder is not None:
-            await self._decoder.prepare(records)
+        if self.first is None and records:
+            self.first = records[0]
         for start in range(0, len(records), _RECORDS_PER_WRITE):
             batch = records[start : start + _RECORDS_PER_WRITE]
+            if self._decoder is not None:
+                await self._decoder.prepare(batch)
+                if self._decoder.command_error is not None:
+                    raise self._decoder.command_error
             data = "".join(map(self._format_record, batch)).encode("utf-8", "surrogateescape")
             self.begun += len(batch)
             await self._output.write_bytes(data)
@@ -270,15 +284,8 @@ def _print_summary(engine: ActiveTail, stopped: StopReason, *, as_json: bool) ->
         print_error(note)
     has_no_matches = view.counts.seen and not view.counts.matched
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
-    if has_no_matches and filter_hint is None:
-        evidence = (part.evidence for part in view.topics or (view,))
-        hints = (
-            numeric_key_hint(view.spec.filter, samples=each.samples, bits=each.integer_bits)
-            for each in evidence
-        )
-        filter_hint = next(filter(None, hints), None)
-    if filter_hint is not None:
-        print_error(f"note: {filter_hint}")
+    for hint in filter(None, (*view.hints, filter_hint)):
+        print_error(f"note: {hint}")
     if (found := describe_topic_matches(view)) is not None:
         print_error(found)
     print_error(tail_text.tail_summary(view, stopped))

@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.common.data_formats import (
+    DataFormat,
+)
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.records.decoding.formats import foreign_framing, is_text
 from ktui.adapters.records.decoding.plain import read_as
+from ktui.adapters.records.matching.advice import describe_data, detect
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.aliases import method_aliases
@@ -58,7 +65,9 @@ def record_line(
     if between is not None:
         parts[1:1] = between.cells_for(record)
     if headers := record.headers if decoder is None else decoder.masked_headers(record):
-        parts.append("{" + ", ".join(_format_header(name, value, limit) for name, value in headers) + "}")
+        parts.append(
+            "{" + ", ".join(_format_header(name, value, limit, decoder) for name, value in headers) + "}"
+        )
     parts.append(value)
     line = "  ".join(parts)
     if width is not None and len(line) > width:
@@ -129,14 +138,38 @@ def _format_part(
     data = record.key if part is RecordPart.KEY else record.value
     if data is None:
         return _format_bytes(data, limit)
-    if decoder is None or not (
-        decoder.is_masked(record.topic, part, record.headers) or decoder.is_decoded(record, part)
-    ):
+    if decoder is None or not _is_interpreted(record, part, decoder):
         return _format_bytes(data, limit) if form is TextForm.TEXT else _format_as(data, limit, form)
     decoded = decoder.read_part(record, part)
+    is_raw = decoded.form is TextForm.TEXT and not decoded.compression
     if decoded.note and not decoded.is_masked:
-        return f"{MARK} {_format_bytes(data, limit)} ({safe(decoded.note)})"
+        chosen = decoder.formats.of(part)
+        if part is RecordPart.KEY and chosen.is_explicit:
+            return _format_bytes(data, limit)
+        is_detected = chosen is DataFormat.AUTO and not is_raw
+        shown = safe(decoded.text[:limit]) if is_detected else _format_bytes(data, limit)
+        return f"{MARK} {shown} ({safe(decoded.note)})"
+    if is_raw and decoded.shows_bytes:
+        return _format_bytes(data, limit)
     return safe(f"{decoded.short_type} {decoded.text[:limit]}".lstrip())
+
+
+def _is_interpreted(record: Record, part: RecordPart, decoder: Decoder) -> bool:
+    """Return whether a mask, a schema, a format or a decoder command applies to the key or value."""
+    return (
+        decoder.is_masked(record.topic, part, record.headers)
+        or decoder.is_decoded(record, part)
+        or decoder.has_format(record, part)
+    )
+
+
+def format_hints(record: Record, decoder: Decoder | None) -> Iterator[str]:
+    """Yield advice for a key or value that was printed as bytes although its format is recognizable."""
+    for part, data in ((RecordPart.KEY, record.key), (RecordPart.VALUE, record.value)):
+        if not data or is_text(data) or (decoder is not None and _is_interpreted(record, part, decoder)):
+            continue
+        if detect(data, part) or foreign_framing(data):
+            yield f"The {part}s {describe_data(data, part, has_schema=has_schema_prefix(data))}."
 
 
 def _format_as(data: bytes, limit: int | None, form: TextForm) -> str:
@@ -172,5 +205,6 @@ def _truncate_utf8(data: bytes, limit: int | None) -> bytes:
     return data[:end]
 
 
-def _format_header(name: str, value: bytes | None, limit: int | None) -> str:
-    return f"{safe(name)}={_format_bytes(value, limit)}"
+def _format_header(name: str, value: bytes | None, limit: int | None, decoder: Decoder | None) -> str:
+    reading = None if decoder is None else decoder.read_header(value)
+    return f"{safe(name)}={_format_bytes(value, limit) if reading is None else reading.text}"

@@ -29,6 +29,7 @@ async def export_records(records: Iterable[Record], topic: str, decoder: Decoder
         return "Export is not available in the web view."
     path = Path(f"{file_stem(topic, now)}.jsonl")
     count = truncated = 0
+    decoder = decoder.for_whole_records()
     try:
         with await asyncio.to_thread(open, path, "x", encoding="utf-8", opener=open_private) as file:
             for record in records:

@@ -22,6 +22,7 @@ from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.tail.formats import console_hint
 from ktui.tui.views.tail.json_columns import MAX_PARSED_BYTES, JsonColumns, choose_columns, parse_json_object
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -111,9 +112,12 @@ class TailLineFormatter:
         for record in records:
             self.offset_width = max(self.offset_width, len(f"{record.offset:,}"))
             self.partition_width = max(self.partition_width, len(str(record.partition)))
-            if record.key is not None and self.key_width < self.max_key_width:
-                key = safe(self.decode_key(record).text)
-                self.key_width = min(self.max_key_width, max(self.key_width, text_width(key)))
+            may_grow = self.key_width < self.max_key_width or self.decoder.has_format(record, RecordPart.KEY)
+            if record.key is not None and may_grow:
+                key = self.decode_key(record)
+                # Windowed keys often differ only at their end.
+                limit = self.width // 2 if key.form is TextForm.WINDOWED else self.max_key_width
+                self.key_width = max(self.key_width, min(limit, text_width(safe(key.text))))
         self._fit_columns(records)
 
     def _fit_columns(self, records: Sequence[Record]) -> None:
@@ -140,12 +144,17 @@ class TailLineFormatter:
     def json_fields(self, record: Record) -> Mapping[str, object] | None:
         """Return the fields of the record's value with masking applied, or None if it is not a small JSON object."""
         value = record.value
-        if value is None or record.cut or len(value) > MAX_PARSED_BYTES:
+        if value is None or record.cut:
             return None
-        if self.decoder.is_plain(record.topic, record.headers):
+        has_format = self.decoder.has_format(record, RecordPart.VALUE)
+        # Most of a Connect envelope is its schema.
+        if len(value) > MAX_PARSED_BYTES and not (has_format and value[:1] == b"{"):
+            return None
+        if not has_format and self.decoder.is_plain(record.topic, record.headers):
             return parse_json_object(decode_text(value)) if value[:1] == b"{" else None
         decoded = self.decoder.read_part(record, RecordPart.VALUE)
-        fields = parse_json_object(decoded.text) if decoded.is_json else None
+        is_small = decoded.is_by_schema or len(decoded.text) <= MAX_PARSED_BYTES
+        fields = parse_json_object(decoded.text) if decoded.is_json and is_small else None
         return (
             {_TYPE_COLUMN: decoded.short_type, **fields}
             if fields is not None and decoded.type_name
@@ -204,7 +213,9 @@ class TailLineFormatter:
         decoded = self.decode_key(record)
         if decoded.form is TextForm.NULL:
             return TextRun(fit(ABSENT, self.key_width), Tone.MUTED)
-        return TextRun(fit(one_line(decoded.text, self.max_key_width), self.key_width), Tone.ACCENT)
+        return TextRun(
+            fit(one_line(decoded.text, max(self.key_width, self.max_key_width)), self.key_width), Tone.ACCENT
+        )
 
     def _value_cell(self, record: Record) -> Line:
         """Format the record's value as JSON columns or as one line of text, or as a placeholder if it is null
@@ -216,7 +227,10 @@ class TailLineFormatter:
             return (TextRun(EMPTY, Tone.MUTED),)
         if self.columns and (content := self.json_fields(record)) is not None:
             return self.columns.cells(content, self.decode_key(record).text)
-        if self.decoder.is_plain(record.topic, record.headers) and len(record.value) > _MAX_NUMBER_BYTES:
+        is_plain = (
+            self.decoder.is_plain(record.topic, record.headers) and len(record.value) > _MAX_NUMBER_BYTES
+        )
+        if is_plain and not self.decoder.has_format(record, RecordPart.VALUE):
             return (TextRun(one_line(decode_prefix(record.value, self.width), self.width)),)
         decoded = self.decoder.read_part(record, RecordPart.VALUE)
         mark = (_DECODE_WARNING,) if decoded.note and not decoded.is_json else ()
@@ -444,6 +458,8 @@ def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
     if filter_hint is not None:
         lines.append((TextRun(safe(filter_hint), Tone.WARN),))
+    if is_idle:
+        lines += [(TextRun(safe(console_hint(hint)), Tone.WARN),) for hint in view.hints]
     lines += [
         (TextRun(safe(partition.trouble), Tone.WARN),)
         for partition in view.places

@@ -6,6 +6,10 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.common.data_formats import (
+    TEXT_FORMATS,
+    RecordFormats,
+)
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -28,7 +32,9 @@ MIN_RATE_LIMIT: Final = 100_000
 MAX_RATE_LIMIT: Final = 1_000_000_000
 
 
-def create_decoder(settings: ConsoleSettings, schema_came: Callable[[], None]) -> Decoder:
+def create_decoder(
+    settings: ConsoleSettings, schema_came: Callable[[], None], formats: RecordFormats = TEXT_FORMATS
+) -> Decoder:
     """Create a record decoder with the schema sources and masking rules in the settings.
 
     `schema_came` is called when a schema has loaded, so that records can be decoded again.
@@ -36,7 +42,9 @@ def create_decoder(settings: ConsoleSettings, schema_came: Callable[[], None]) -
     registry = create_schema_registry(
         settings.schema_registry, settings.via, settings.registry_trust, settings.schema_files
     )
-    return Decoder(registry, DeadLetterMasks(settings.mask_rules), schema_came)
+    return Decoder(
+        registry, DeadLetterMasks(settings.mask_rules), schema_came, formats, settings.decoder_commands
+    )
 
 
 def scale_rate_limit(now: int, factor: float) -> int:

@@ -104,7 +104,10 @@ def lines_beside(record: Record, look: RecordDisplayOptions, now: float) -> tupl
     lines = [
         (_label("time"), *_timestamp_and_age(record, look, now)),
         (_label("partition"), TextRun(str(record.partition)), *_offset_and_size(record)),
-        *((_label(name), TextRun(_header_text(name, content or b""))) for name, content in headers),
+        *(
+            (_label(name), TextRun(_header_text(name, content or b"", look.decoder)))
+            for name, content in headers
+        ),
         (),
         *_value_lines(record, look.decode_value_prefix(record), look),
     ]
@@ -173,7 +176,7 @@ def _page_lines(record: Record, options: RecordDisplayOptions, partition_reason:
     yield from _plain_text_lines(_truncate(key.text, options.most_bytes), key)
     yield from _alternative_decodings(record.key, key)
     yield ()
-    yield from _header_lines(options.decoder.masked_headers(record))
+    yield from _header_lines(options.decoder.masked_headers(record), options.decoder)
     value = options.decode_value_prefix(record)
     yield (*_section_heading("value", value, record.value), *_mode_selector(options, value))
     yield from _value_lines(record, value, options)
@@ -206,7 +209,7 @@ def _value_lines(record: Record, value: DecodedText, options: RecordDisplayOptio
 def _omitted_length(record: Record, value: DecodedText, text: str) -> int:
     """Return how much of the value is not shown: in characters, or in bytes for the part that was not read."""
     size = len(record.value or b"")
-    if value.is_by_schema or value.is_masked or len(value.text) > len(text):
+    if value.is_by_schema or value.is_masked or value.compression or len(value.text) > len(text):
         return max(0, len(value.text) - len(text)) + record.cut
     if value.form is TextForm.TEXT and len(text) < size:
         return max(0, size - len(text.encode("utf-8", "surrogateescape"))) + record.cut
@@ -253,7 +256,7 @@ def explain_partition(record: Record, view: TailSnapshot | None) -> str:
 
 def _section_heading(label: str, decoded: DecodedText, data: bytes | None) -> Line:
     """Format the heading of the key or value section, with its format, its schema and any decoding warning."""
-    form = "null" if data is None else "empty" if not data else str(decoded.form)
+    form = "null" if data is None else "empty" if not data else decoded.format_name
     runs = [
         TextRun(f"{label:<{_LABEL_WIDTH}}", Tone.TITLE),
         TextRun("masked" if decoded.is_masked else form, Tone.MUTED),
@@ -277,7 +280,7 @@ def _mode_selector(options: RecordDisplayOptions, value: DecodedText) -> Line:
     return tuple(runs)
 
 
-def _header_lines(headers: Sequence[tuple[str, bytes | None]]) -> Iterator[Line]:
+def _header_lines(headers: Sequence[tuple[str, bytes | None]], decoder: Decoder) -> Iterator[Line]:
     """Yield the headers section, with one aligned line per header, or nothing if there are no headers."""
     if not headers:
         return
@@ -285,17 +288,19 @@ def _header_lines(headers: Sequence[tuple[str, bytes | None]]) -> Iterator[Line]
     names = [safe(name) for name, _ in headers[:_MAX_HEADERS]]
     name_width = min(24, max(map(text_width, names)))
     for name, (_, value) in zip(names, headers, strict=False):
-        shown = TextRun("null", Tone.MUTED) if value is None else TextRun(_header_text(name, value))
+        shown = TextRun("null", Tone.MUTED) if value is None else TextRun(_header_text(name, value, decoder))
         yield (TextRun(f"  {name}{' ' * max(0, name_width - text_width(name))}  ", Tone.ACCENT), shown)
     if len(headers) > _MAX_HEADERS:
         yield (TextRun(f"  … {len(headers) - _MAX_HEADERS:,} more", Tone.WARN),)
     yield ()
 
 
-def _header_text(name: str, value: bytes) -> str:
-    """Format a header value as truncated text, or as an integer for a known binary dead-letter header."""
+def _header_text(name: str, value: bytes, decoder: Decoder) -> str:
+    """Format a header value as truncated text, or as a binary number or UUID."""
     if _INTEGER_HEADER_SIZES.get(name) == len(value) and not value.isdigit():
         return f"{int.from_bytes(value, signed=True)} (int{8 * len(value)})"
+    if (reading := decoder.read_header(value)) is not None:
+        return f"{reading.text} ({reading.form})"
     text = safe(value[:_MAX_HEADER_BYTES].decode("utf-8", "backslashreplace"))
     omitted = len(value) - _MAX_HEADER_BYTES
     return f"{text}… {omitted:,} more bytes" if omitted > 0 else text

@@ -88,11 +88,11 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
     ) -> None:
         super().__init__()
         self._state = state
-        self._decoder = decoder
+        self._decoder = decoder.for_whole_records()
         self._run = run
         self._snapshot = view
         self.record = record
-        self._display_options = RecordDisplayOptions(decoder, state.times)
+        self._display_options = RecordDisplayOptions(self._decoder, state.times)
         self._remark = ""
         self._header = StatusLine(id="header")
         self._tabs = ScreenTabs()

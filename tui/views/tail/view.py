@@ -11,6 +11,10 @@ from textual.message import Message
 from textual.timer import Timer
 from textual.widget import Widget
 
+from ktui.adapters.common.data_formats import (
+    AUTO_FORMATS,
+    RecordFormats,
+)
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.parser import parse_filter
@@ -31,6 +35,7 @@ from ktui.tui.views.messages import Say
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
 from ktui.tui.views.tail.export import export_records
+from ktui.tui.views.tail.formats import FORMAT_COMMANDS, format_labels, with_format
 from ktui.tui.views.tail.read_options import (
     create_decoder,
     default_start,
@@ -46,7 +51,13 @@ from ktui.tui.views.tail.record_text import (
     value_to_copy,
 )
 from ktui.tui.views.tail.record_view import RecordCommand, RecordScreen
-from ktui.tui.views.tail.run import HIDDEN_TIMEOUT_S, TailRun, can_restart_cheaply, resume_position
+from ktui.tui.views.tail.run import (
+    EMPTY_WINDOW,
+    HIDDEN_TIMEOUT_S,
+    TailRun,
+    can_restart_cheaply,
+    resume_position,
+)
 from ktui.tui.views.tail.schema_links import schema_location
 from ktui.tui.views.tail.split_pane import ListAndRecord
 from ktui.tui.views.tail.trace_form import open_trace_form
@@ -77,7 +88,9 @@ class TailView(View):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self.decoder = create_decoder(state.settings, self._schema_loaded)
+        self.decoder = create_decoder(state.settings, self._schema_loaded, AUTO_FORMATS)
+        self._formats: dict[str, RecordFormats] = {}
+        """The formats that the user chose, by topic."""
         self._panes = ListAndRecord()
         self.lines = self._panes.lines
         self._list = RecordList(self._panes, self.decoder, state)
@@ -152,11 +165,12 @@ class TailView(View):
         record_filter = self._parse_filter(text)
         self._topic, self._filter_text = topic, text if record_filter is not None else ""
         self._start_location, self._is_changed_since = location, False
+        self.decoder.formats = self._formats.get(topic, AUTO_FORMATS)
         self._list.reset(is_search=is_multi_topic(topic))
         record_filter = record_filter or MATCH_ALL
         self.lines.stands_on_first = bool(location.start)
         start = self._parse_start(location.start) if location.start else default_start(record_filter, topic)
-        self._start_tail(TailSpec(topic, start, record_filter))
+        self._start_tail(TailSpec(topic, start, record_filter, formats=self.decoder.formats))
 
     def _parse_start(self, text: str) -> Start:
         """Parse a start position relative to the current time. Raises `ValueError` if it is invalid."""
@@ -263,7 +277,8 @@ class TailView(View):
     def title(self) -> Line:
         masked = any(self.decoder.is_masked(self.current_topic() or "", part) for part in RecordPart)
         title = tail_lines.title(self._topic, self._tail, self._filter_text, is_masked=masked)
-        return (*title, *search_lines.search_scope_title(self._tail))
+        formats = format_labels(EMPTY_WINDOW if self._tail is None else self._tail.window, self.decoder)
+        return (*title, *search_lines.search_scope_title(self._tail), *formats)
 
     def remarks(self) -> Sequence[Line]:
         """Return the note next to the title: the filter error if there is one, otherwise the tail's state."""
@@ -283,7 +298,7 @@ class TailView(View):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the tail's state and the selected record."""
-        offered = {"follow", "filter", "from", "budget", "export"}
+        offered = {"follow", "filter", "from", "budget", "export", *FORMAT_COMMANDS}
         if self.lines.cursor is not None:
             offered |= {"open", "copy", "find-elsewhere", "send-again"}
         if self._tail is not None and self._tail.state is not TailState.ENDED:
@@ -315,12 +330,14 @@ class TailView(View):
                 self.run_worker(self._export(self._tail), group="export", exclusive=True, exit_on_error=False)
 
     def run_with_argument(self, name: str, argument: str) -> str:
-        """Change the start position (`:from`) or the rate limit (`:rate-limit`), and return a confirmation.
+        """Change the start position, a format or the rate limit, and return a confirmation.
 
         Raises `CommandError` if no topic is open or the argument is invalid.
         """
         if self._run is None:
             raise CommandError("No topic is open.")
+        if name in FORMAT_COMMANDS:
+            return self._set_format(self._run.spec, FORMAT_COMMANDS[name], argument)
         if name == "from":
             try:
                 start = self._parse_start(argument)
@@ -331,6 +348,13 @@ class TailView(View):
             self._run.update_spec(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
         return self._set_rate_limit(parse_rate_limit(argument))
+
+    def _set_format(self, spec: TailSpec, part: RecordPart, name: str) -> str:
+        """Read the topic again with another key or value format, and return a confirmation."""
+        formats = self.decoder.formats = self._formats[self._topic] = with_format(spec.formats, part, name)
+        self._list.reset(is_search=is_multi_topic(self._topic))
+        self._start_tail(replace(spec, formats=formats))
+        return f"{part.capitalize()} format: {formats.of(part)}."
 
     def change_pace(self, factor: float) -> str:
         """Divide the rate limit by `factor`, and return a message with the new limit."""

@@ -10,6 +10,9 @@ from typing import TYPE_CHECKING, Final
 from textual.widget import Widget
 
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.data_formats import (
+    AUTO_FORMATS,
+)
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.formats import number
@@ -123,7 +126,7 @@ class NewestRecords:
         from ktui.tui.views.tail.lines import TailLineFormatter
         from ktui.tui.views.tail.read_options import create_decoder
 
-        self._decoder = self._decoder or create_decoder(self._state.settings, self._changed)
+        self._decoder = self._decoder or create_decoder(self._state.settings, self._changed, AUTO_FORMATS)
         formatter = TailLineFormatter(
             self._decoder, self._state.times, width - len(_INDENT.text), self._state.now()
         )

@@ -9,6 +9,9 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.data_formats import (
+    AUTO_FORMATS,
+)
 from ktui.adapters.records.key_stats.model import KeyStats
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.formats import age, percent
@@ -73,7 +76,7 @@ class KeysTab(TopicTab):
     def _decoder(self) -> Decoder:
         from ktui.tui.views.tail.read_options import create_decoder
 
-        return create_decoder(self.state.settings, self._schema_loaded)
+        return create_decoder(self.state.settings, self._schema_loaded, AUTO_FORMATS)
 
     @property
     def _stats(self) -> KeyStats | None:

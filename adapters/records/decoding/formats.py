@@ -1,0 +1,202 @@
+"""Reads keys, values and headers that have no schema, in a stated or detected format.
+
+Detection depends only on the bytes, so the display and the filters always agree.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import struct
+from contextlib import suppress
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from typing import Final
+
+from ktui.adapters.client.protocol.compression import GZIP, ZSTD, decompress_up_to
+from ktui.adapters.common.data_formats import DataFormat
+from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.exact_json import parse_json_last_wins
+from ktui.adapters.common.schema_ids import has_schema_prefix
+from ktui.adapters.records.decoding.connect_json import ENVELOPE_START
+from ktui.adapters.records.decoding.plain import read_as, read_plain
+
+MAX_WHOLE_BYTES: Final = 16 << 20
+"""The size up to which a record is decoded or decompressed when it is opened, printed, exported or searched."""
+_CONTROL_BYTES: Final = re.compile(rb"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]")
+_SNIFFED_BYTES: Final = 256
+_ENVELOPE_START: Final = re.compile(ENVELOPE_START.encode())
+_JSON_STARTS: Final = (b"{", b"[", b'"')
+_CODECS: Final = {DataFormat.GZIP: (GZIP, b"\x1f\x8b\x08"), DataFormat.ZSTD: (ZSTD, b"\x28\xb5\x2f\xfd")}
+_SCALAR_FORMS: Final = {4: TextForm.INT32, 8: TextForm.INT64, 16: TextForm.UUID}
+_MIN_DOUBLE, _MAX_DOUBLE = 1e-12, 1e18
+"""The magnitudes of plausible doubles. As integers, the same bytes have 19 digits."""
+_MSGPACK_CONTAINERS: Final = frozenset((*range(0x80, 0xA0), *range(0xDC, 0xE0)))
+_MSGPACK_OBJECT: Final = re.compile(rb"[\x81-\x87][\xa1-\xae]\w")
+_WINDOW_TIMES_MS: Final = range(10**12, 4 * 10**12)
+"""The plausible bounds of a window: the years 2001 to 2096."""
+_EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
+_GLUE: Final = re.compile(rb"\x03[\x00\x05].{6}[\x40-\x4f].[\x80-\xbf].{7}", re.DOTALL)
+"""A header version, a compression byte and the random UUID of a schema version."""
+_APICURIO: Final = re.compile(rb"\x00{5}(?!\x00{4}).{5}", re.DOTALL)
+"""A zero byte, an ID of eight bytes and the start of a payload."""
+
+
+def is_text(data: bytes) -> bool:
+    """Return whether data is UTF-8 without binary control characters, judging long data by its two ends."""
+    head = data[:_SNIFFED_BYTES]
+    if _CONTROL_BYTES.search(head) or (len(data) > len(head) and 0 in data[-12:]):
+        return False
+    try:
+        head.decode()
+    except UnicodeDecodeError as error:
+        return len(data) > error.end == len(head)
+    return True
+
+
+def needs_format(data: bytes, form: DataFormat, part: RecordPart) -> bool:
+    """Return False if the data is certain to be displayed and searched as it is. This is a cheap test."""
+    if form is not DataFormat.AUTO:
+        return form is not DataFormat.TEXT and bool(data)
+    if not is_text(data):
+        return True
+    return data.startswith(_JSON_STARTS) if part is RecordPart.KEY else bool(_ENVELOPE_START.match(data))
+
+
+def read_format(
+    data: bytes, form: DataFormat, part: RecordPart, max_bytes: int = MAX_WHOLE_BYTES
+) -> DecodedText | None:
+    """Decode data, or return None if it is plain text or no format was detected.
+
+    Connect's envelope is kept, so that masks can apply first. Raises ValueError, whose message quotes no data, if the
+    data is too large or not valid in the format.
+    """
+    if not needs_format(data, form, part):
+        return None
+    if len(data) > max_bytes:
+        raise ValueError(f"too large to decode (over {max_bytes >> 20} MiB)")
+    match form:
+        case DataFormat.AUTO:
+            return _detect(data, part, max_bytes)
+        case DataFormat.GZIP | DataFormat.ZSTD:
+            return _read_compressed(data, form, max_bytes)
+        case DataFormat.MSGPACK:
+            return _read_msgpack(data)
+        case DataFormat.JSON:
+            reading = _read_json(data)
+        case DataFormat.WINDOWED:
+            reading = _read_windowed(data, _WINDOW_TIMES_MS) or _read_time_window(data, range(10**14))
+        case _:
+            reading = None
+            with suppress(ValueError):
+                reading = read_as(data, TextForm(form))
+    if reading is None:
+        raise ValueError(f"not valid {form}")
+    return reading
+
+
+def read_scalar(data: bytes) -> DecodedText | None:
+    """Decode binary data that has the size of an integer, a double or a UUID. Return None for other data."""
+    form = _SCALAR_FORMS.get(len(data))
+    if form is None or is_text(data):
+        return None
+    if form is TextForm.UUID and data.startswith(b"\0\0") and has_schema_prefix(data):
+        return None
+    if form is TextForm.INT64 and _MIN_DOUBLE <= abs(struct.unpack(">d", data)[0]) <= _MAX_DOUBLE:
+        form = TextForm.FLOAT64
+    return read_as(data, form)
+
+
+def foreign_framing(data: bytes) -> str | None:
+    """Return the name of the registry framing that the data appears to have, if ktui cannot decode that framing."""
+    if _GLUE.match(data):
+        return "AWS Glue Schema Registry framing"
+    return "Apicurio Registry framing with an 8-byte ID" if _APICURIO.match(data) else None
+
+
+def _detect(data: bytes, part: RecordPart, max_bytes: int) -> DecodedText | None:
+    """Try the formats, starting with those that are least likely to fit by chance."""
+    if is_text(data):
+        return _read_json(data)
+    for form, (_, magic) in _CODECS.items():
+        if data.startswith(magic) and len(data) > 8:
+            return _read_compressed(data, form, max_bytes)
+    reading = _detect_msgpack(data)
+    if reading is None and part is RecordPart.KEY:
+        return _read_windowed(data, _WINDOW_TIMES_MS) or read_scalar(data) or _read_hex(data)
+    # A short Protobuf or Avro value can have 16 bytes too, but rarely the variant bits of a UUID.
+    if reading is None and (len(data) != 16 or data[8] >> 6 == 0b10):
+        reading = read_scalar(data)
+    if reading is None and (framing := foreign_framing(data)):
+        raise ValueError(f"looks like {framing}, which needs a decoder command")
+    return reading
+
+
+def _read_hex(data: bytes) -> DecodedText:
+    return DecodedText(f"0x{data.hex()}", TextForm.HEX)
+
+
+def _read_json(data: bytes) -> DecodedText | None:
+    try:
+        text = data.decode("utf-8-sig")
+        parse_json_last_wins(text)
+    except (ValueError, RecursionError):
+        return None
+    return DecodedText(text, TextForm.JSON)
+
+
+def _read_msgpack(data: bytes) -> DecodedText:
+    from ktui.adapters.records.decoding.message_pack import msgpack_to_json
+
+    return DecodedText(msgpack_to_json(data), TextForm.MSGPACK)
+
+
+def _detect_msgpack(data: bytes) -> DecodedText | None:
+    """Decode a MessagePack map or array. Data that could be a number or a UUID must start with a field name."""
+    if _MSGPACK_OBJECT.match(data) if len(data) in _SCALAR_FORMS else data[0] in _MSGPACK_CONTAINERS:
+        with suppress(ValueError):
+            return _read_msgpack(data)
+    return None
+
+
+def _read_compressed(data: bytes, form: DataFormat, max_bytes: int) -> DecodedText:
+    """Decompress JSON, text or MessagePack. Raises ValueError for anything else."""
+    try:
+        content = decompress_up_to(_CODECS[form][0], data, max_bytes)
+    except ValueError:
+        raise ValueError(f"not valid {form}") from None
+    if content is None:
+        raise ValueError(f"too large to decompress (over {max_bytes >> 20} MiB)")
+    reading = (_read_json(content) or read_plain(content)) if is_text(content) else _detect_msgpack(content)
+    if reading is None:
+        raise ValueError(f"unknown binary format inside {form}")
+    return replace(reading, compression=str(form))
+
+
+def _read_windowed(data: bytes, times: range) -> DecodedText | None:
+    """Decode a Kafka Streams key as `key@start`, or as `key@start/end` for a session window."""
+    if len(data) > 16:
+        end, start = struct.unpack(">qq", data[-16:])
+        if start in times and end in times and start <= end:
+            return _format_window(data[:-16], start, end)
+    # The changelog of a window store appends a sequence number of four bytes.
+    return _read_time_window(data, times) or _read_time_window(data[:-4], times)
+
+
+def _read_time_window(data: bytes, times: range) -> DecodedText | None:
+    start = int.from_bytes(data[-8:])
+    return _format_window(data[:-8], start) if len(data) > 8 and start in times else None
+
+
+def _format_window(key: bytes, *bounds_ms: int) -> DecodedText:
+    inner = read_plain(key) if is_text(key) else read_scalar(key) or _read_hex(key)
+    times = ((_EPOCH + timedelta(milliseconds=ms)).isoformat(timespec="milliseconds") for ms in bounds_ms)
+    window = "/".join(time.removesuffix("+00:00").removesuffix(".000") + "Z" for time in times)
+    return DecodedText(f"{inner.text}@{window}", TextForm.WINDOWED)
+
+
+def as_json(reading: DecodedText) -> str:
+    """Return decoded data as JSON: a document or a finite number as it is, and anything else as a string."""
+    is_number = reading.form in (TextForm.INT32, TextForm.INT64, TextForm.FLOAT32, TextForm.FLOAT64)
+    is_literal = reading.is_json or (is_number and reading.text[-1].isdigit())
+    return reading.text if is_literal else json.dumps(reading.text)

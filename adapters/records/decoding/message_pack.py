@@ -1,0 +1,46 @@
+"""Converts MessagePack to JSON. This is the only module that imports msgpack."""
+
+from __future__ import annotations
+
+import json
+import math
+from base64 import b64encode
+
+import msgpack
+
+
+def msgpack_to_json(data: bytes) -> str:
+    """Return one MessagePack value as JSON. Raises ValueError if the data is anything else."""
+    try:
+        content = _to_json(msgpack.unpackb(data, strict_map_key=False, use_list=False))
+        return json.dumps(content, ensure_ascii=False, separators=(",", ":"))
+    except (ValueError, TypeError, OverflowError, RecursionError, msgpack.UnpackException):
+        raise ValueError("not valid MessagePack") from None
+
+
+def _to_json(value: object) -> object:
+    """Replace the types that JSON lacks. Binary data becomes text if it is UTF-8, and base64 otherwise."""
+    match value:
+        case dict():
+            return {_field_name(name): _to_json(inner) for name, inner in value.items()}
+        case msgpack.ExtType():
+            # Masks hide a value of this shape whole, because it may contain any field.
+            return {"@type": f"ext {value.code}", "value": b64encode(value.data).decode()}
+        case msgpack.Timestamp():
+            seconds = msgpack.Timestamp(value.seconds).to_datetime().replace(tzinfo=None).isoformat()
+            return seconds + f".{value.nanoseconds:09d}".rstrip("0").rstrip(".") + "Z"
+        case tuple():
+            return [_to_json(inner) for inner in value]
+        case bytes():
+            try:
+                return value.decode()
+            except UnicodeDecodeError:
+                return b64encode(value).decode()
+        case float() if not math.isfinite(value):
+            return json.dumps(value)
+    return value
+
+
+def _field_name(key: object) -> str:
+    name = _to_json(key)
+    return name if isinstance(name, str) else json.dumps(name)

@@ -1,0 +1,157 @@
+"""Rewrites a filter's conditions to test keys, values and headers as they are displayed."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from functools import partial
+from typing import Final
+
+from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.parsing.json_fields import ABSENT, try_parse_json
+from ktui.adapters.records.decoding.formats import as_json, is_text, read_scalar
+from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching.fields import FieldTest
+from ktui.adapters.records.matching.key_spellings import TypedKey, spellings
+from ktui.adapters.records.matching.part_reader import PartReader
+
+_SCALAR_TEXT: Final = re.compile(rb"[-+.0-9a-f]+")
+"""Part of a number or a UUID."""
+_NUMBER: Final = re.compile(rb"[-+.0-9e]+")
+
+
+class ConditionRewriter:
+    """A rewriter for the conditions of one filter. It records which parts of a record they test."""
+
+    def __init__(self, keys: PartReader, values: PartReader, *, detects_headers: bool) -> None:
+        self._keys, self._values, self._detects_headers = keys, values, detects_headers
+        self.key_conditions: list[c.Condition] = []
+        self.fields: list[FieldTest] = []
+        self.tests_keys = self.tests_values = self.seeks_number = self.has_binary_headers = False
+        self._documents: tuple[c.RecordContents | None, list[object]] = (None, [])
+
+    def rewrite(self, condition: c.Condition) -> c.Condition:
+        """Return the condition that also matches the displayed text."""
+        match raw := c.unwrap(condition):
+            case c.Negation(inner):
+                return c.Negation(self.rewrite(inner))
+            case c.AllOf(parts) | c.AnyOf(parts):
+                return replace(raw, parts=tuple(map(self.rewrite, parts)))
+            case (
+                c.KeyIs(bytes() as text, KeyFormat.TEXT | KeyFormat.UUID)
+                | c.KeyStarts(text)
+                | c.KeyContains(text)
+            ):
+                return self._rewrite_key(condition, raw, text) if is_text(text) else condition
+            case c.KeyMatches():
+                return self._rewrite_key(condition, raw, b"")
+            case c.ValueIs(bytes()) | c.ValueContains() | c.ValueMatches():
+                self.tests_values = True
+                return c.DisplayedCondition(condition, partial(self._test_value, raw), condition.needles)
+            case c.AnyContains(text):
+                self.tests_keys = self.tests_values = True
+                self.seeks_number |= bool(_NUMBER.fullmatch(text))
+                return c.DisplayedCondition(condition, partial(self._test_anywhere, raw), condition.needles)
+            case c.JsonCondition(expression):
+                self.tests_values = True
+                self.fields.append(FieldTest(expression))
+                return replace(raw, as_displayed=partial(self._test_field, raw, self.fields[-1]))
+            case c.HeaderIs(_, text) | c.HeaderContains(_, text) if not _SCALAR_TEXT.fullmatch(text):
+                return condition
+            case c.HeaderIs(name) | c.HeaderContains(name) | c.HeaderMatches(name) if self._detects_headers:
+                return c.DisplayedCondition(raw, partial(self._test_header, raw), c.HasHeader(name).needles)
+        return condition
+
+    def _rewrite_key(self, condition: c.Condition, raw: c.Condition, text: bytes) -> c.Condition:
+        self.key_conditions.append(raw)
+        if not self._keys.is_interpreting:
+            return condition
+        self.tests_keys = True
+        self.seeks_number |= bool(_NUMBER.fullmatch(text))
+        typed = TypedKey(text) if isinstance(raw, c.KeyIs) else None
+
+        def test(record: c.RecordContents) -> bool:
+            reading = self._keys.read(record)
+            if condition.holds(record):
+                return True
+            if reading is None:
+                return False
+            return typed.matches(record.key or b"", reading) if typed else self._test_key_text(raw, record)
+
+        return c.DisplayedKeyCondition(condition, test, condition.needles)
+
+    def _test_key_text(self, raw: c.Condition, record: c.RecordContents) -> bool:
+        reading = self._keys.read(record)
+        if reading is None:
+            return False
+        texts = [*spellings(reading), *([f'"{reading.text}"'] if reading.is_by_schema else ())]
+        return any(raw.holds(c.PartialRecord(_encode(text))) for text in texts)
+
+    def _test_value(self, raw: c.Condition, record: c.RecordContents) -> bool:
+        reading = self._values.read(record)
+        if reading is None:
+            # The command line prints undecodable values in hexadecimal.
+            is_hex = (
+                self._values.is_interpreting
+                and isinstance(raw, c.ValueIs)
+                and (raw.value or b"")[:2] == b"0x"
+            )
+            if is_hex and record.value and not is_text(record.value):
+                return raw.holds(c.PartialRecord(None, f"0x{record.value.hex()}".encode()))
+            return raw.holds(record)
+        # Compressed bytes contain any short text by chance.
+        if raw.holds(
+            c.PartialRecord(record.key, None, None, record.headers) if reading.compression else record
+        ):
+            return True
+        texts = [reading.text]
+        if reading.is_by_schema:
+            texts.append(f'"{reading.text}"')
+        elif reading.is_json and reading.text.startswith('"'):
+            texts = spellings(reading)
+        elif reading.form in (TextForm.FLOAT32, TextForm.FLOAT64):
+            texts.append(reading.text.removesuffix(".0"))
+        return any(raw.holds(c.PartialRecord(None, _encode(text))) for text in texts)
+
+    def _test_anywhere(self, raw: c.AnyContains, record: c.RecordContents) -> bool:
+        if self._test_value(raw, record) or self._test_key_text(raw, record):
+            return True
+        if not (self._detects_headers and record.headers and _SCALAR_TEXT.fullmatch(raw.part)):
+            return False
+        return self._test_header(raw, c.PartialRecord(None, headers=record.headers))
+
+    def _test_header(self, raw: c.Condition, record: c.RecordContents) -> bool:
+        headers = [
+            (name, reading.text.encode())
+            for name, value in record.headers
+            if value and (reading := read_scalar(value))
+        ]
+        self.has_binary_headers |= bool(headers) and isinstance(raw, c.AnyContains)
+        return raw.holds(record) or raw.holds(c.PartialRecord(None, headers=headers))
+
+    def _test_field(self, raw: c.JsonCondition, test: FieldTest, record: c.RecordContents) -> bool:
+        if record is not self._documents[0]:
+            self._documents = record, self._parse(raw, record) if record.value else []
+        return bool(self._documents[1]) and test.holds(self._documents[1])
+
+    def _parse(self, raw: c.JsonCondition, record: c.RecordContents) -> list[object]:
+        """Return the value's JSON as displayed, and then the envelopes to which `.payload` paths refer."""
+        values = self._values
+        reading = values.read(record) if values.is_interpreting else None
+        if reading is None and (values.process or values.form.is_explicit):
+            return []
+        if reading is None or (reading.is_by_schema and not reading.text.startswith("{")):
+            document = raw.read(record.value, record.headers)
+        else:
+            document = try_parse_json(as_json(reading))
+        if document is ABSENT:
+            values.read(record)  # This counts the value if it is undecodable.
+            return []
+        if reading is None or values.envelope is None:
+            return [document]
+        return [document, {"payload": document}, try_parse_json(values.envelope)]
+
+
+def _encode(text: str) -> bytes:
+    return text.encode("utf-8", "backslashreplace")

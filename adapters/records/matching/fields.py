@@ -1,0 +1,115 @@
+"""Tests a field condition against decoded values, and finds out why it never applies."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+from difflib import get_close_matches
+from itertools import islice
+from typing import Final
+
+from ktui.adapters.parsing.json_fields import (
+    ABSENT,
+    Expression,
+    FieldComparison,
+    FieldPath,
+    FieldRegexMatch,
+    PathStep,
+    RecursiveStep,
+    WildcardStep,
+    try_parse_json,
+)
+
+_MAX_EXAMINED_VALUES: Final = 20
+_MAX_PATHS_PER_VALUE: Final = 200
+_MAX_DEPTH: Final = 8
+_MAX_LISTED_FIELDS: Final = 6
+
+
+class FieldTest:
+    """One field condition, and what the values had at its path."""
+
+    def __init__(self, expression: Expression) -> None:
+        self._expression = expression
+        self._path = expression.path
+        comparison = expression if isinstance(expression, FieldComparison) else None
+        self._wants_number = comparison is not None and type(comparison.literal) in (int, float)
+        self._is_negative = (comparison is not None and comparison.sign == "!=") or (
+            isinstance(expression, FieldRegexMatch) and expression.is_opposite
+        )
+        self._examined = 0
+        self._is_present = self._is_comparable = self._has_envelope = False
+        self._paths: dict[tuple[str, ...], bool] = {}
+        """The paths in the first values, and whether each held a string of JSON."""
+
+    def holds(self, documents: Sequence[object]) -> bool:
+        """Test the views of one value: as displayed, and then inside its Connect envelope if it has one."""
+        if len(documents) > 1 and self._path.steps:
+            documents = [document for document in documents if self._select(document)] or documents[:1]
+        if not self._is_comparable:
+            for document in documents:
+                self._observe(document)
+        return (all if self._is_negative else any)(map(self._expression.holds, documents))
+
+    def _select(self, document: object) -> list[object]:
+        return [value for value in self._path.select(document) if value is not ABSENT]
+
+    def _observe(self, document: object) -> None:
+        for value in self._select(document):
+            self._is_present = True
+            number = try_parse_json(value) if isinstance(value, str) else value
+            self._is_comparable |= not self._wants_number or type(number) in (int, float)
+        if self._examined < _MAX_EXAMINED_VALUES:
+            self._examined += 1
+            if isinstance(document, dict) and document.keys() == {"schema", "payload"}:
+                self._has_envelope, document = True, {"payload": document["payload"]}
+            self._paths.update(islice(_walk(document, ()), _MAX_PATHS_PER_VALUE))
+
+    def explain(self, *, names_fields: bool, is_unwrapped: bool) -> str | None:
+        """Return why the condition could not apply to any value, or None if it could."""
+        if self._is_comparable or not self._examined:
+            return None
+        name = format_path(self._path)
+        envelope = " With --value-format auto, ktui unwraps Connect's envelope and decodes its decimals."
+        advice = envelope if self._has_envelope and not is_unwrapped else ""
+        if self._is_present:
+            return f"The field {name} was never a number.{advice}"
+        return f"No record had the field {name}.{self._suggest() if names_fields else ''}{advice}"
+
+    def _suggest(self) -> str:
+        """Suggest a path that exists, as a sentence with a leading space."""
+        steps = self._path.steps
+        names = {path: format_path(FieldPath(path)) for path in self._paths}
+        for path, name in names.items():
+            if self._paths[path] and steps[: len(path)] == path:
+                return f" {name} is a string that contains JSON, so search it with {name}*=TEXT."
+        close = [name for path, name in names.items() if path[-1].casefold() == str(steps[-1]).casefold()]
+        if close := close or get_close_matches(format_path(self._path), names.values(), n=1, cutoff=0.75):
+            return f" Did you mean {close[0]}?"
+        return f" Fields include {', '.join(islice(names.values(), _MAX_LISTED_FIELDS))}." if names else ""
+
+
+def format_path(path: FieldPath) -> str:
+    """Format a path in the syntax of filters."""
+    return "".join(map(_format_step, path.steps)) or "."
+
+
+def _format_step(step: PathStep) -> str:
+    match step:
+        case RecursiveStep(name):
+            return f"..{name}"
+        case WildcardStep():
+            return "[]"
+        case int():
+            return f"[{step}]"
+    return f".{step}" if step.isidentifier() else f".{json.dumps(step)}"
+
+
+def _walk(value: object, parent: tuple[str, ...]) -> Iterator[tuple[tuple[str, ...], bool]]:
+    """Yield the path of each field, and whether the field is a string of JSON."""
+    if isinstance(value, list) and value:
+        value = value[0]
+    if isinstance(value, dict) and len(parent) < _MAX_DEPTH:
+        for name, inner in value.items():
+            yield (*parent, name), isinstance(inner, str) and inner.startswith("{")
+            yield from _walk(inner, (*parent, name))

@@ -1,0 +1,184 @@
+"""Applies a tail's formats to its filter, while keeping the byte search wherever that search is reliable."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.client.batches.compiled_reader import first_key_and_value
+from ktui.adapters.common.data_formats import DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.filters.by_schema import TextDecoders, leaf_conditions
+from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwrap
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.needles import find_last
+from ktui.adapters.records.keys import KeyFormat
+from ktui.adapters.records.matching.conditions import ConditionRewriter
+from ktui.adapters.records.matching.key_spellings import SEARCHABLE_FORMS, TypedKey
+from ktui.adapters.records.matching.key_survey import KeySurvey
+from ktui.adapters.records.matching.part_reader import PartReader
+
+_SURVEYED_BATCHES: Final = 50
+_DECODED_FIRST: Final = 1_000
+"""The number of records that are decoded before a byte search is trusted, in case a batch mixes formats."""
+_MAX_COUNTED: Final = 10_000
+"""The number of undecodable values after which counting them is not worth giving up the byte search."""
+_COMMAND_BATCH: Final = 200
+
+
+class DisplayMatcher:
+    """The `Interpreter` of one filter on one topic. `filter` is the filter to run."""
+
+    def __init__(
+        self,
+        wanted: Filter,
+        topic: str,
+        formats: RecordFormats,
+        schemas: TextDecoders,
+        commands: CommandReader,
+    ) -> None:
+        leaves = [unwrap(leaf) for condition in wanted.conditions for leaf in leaf_conditions(condition)]
+        has_uuid = any(isinstance(leaf, KeyIs) and leaf.typed_as is KeyFormat.UUID for leaf in leaves)
+        key_format = DataFormat.AUTO if has_uuid and formats.key is DataFormat.TEXT else formats.key
+        self._commands = commands
+        self._keys = PartReader(topic, RecordPart.KEY, key_format, commands, schemas.key)
+        self._values = PartReader(topic, RecordPart.VALUE, formats.value, commands, schemas.value)
+        self._rewriter = rewriter = ConditionRewriter(
+            self._keys, self._values, detects_headers=formats.detects_headers
+        )
+        self.filter = replace(
+            wanted, conditions=tuple(map(rewriter.rewrite, wanted.conditions)), interpreter=self
+        )
+        self._readers = [self._keys] * rewriter.tests_keys + [self._values] * rewriter.tests_values
+        self.uses_command = any(reader.process for reader in self._readers)
+        key = wanted.exact_key
+        self._typed = TypedKey(key) if key is not None and KeyIs(key) in rewriter.key_conditions else None
+        self._survey = KeySurvey(key_format)
+        self._has_key_schema = schemas.all_keys
+        self._batches_to_survey = _SURVEYED_BATCHES if rewriter.key_conditions else 0
+        self._records_to_decode = _DECODED_FIRST
+        self._has_sampled_keys = self._is_count_partial = False
+
+    @property
+    def inspects_batches(self) -> bool:
+        """Return whether `needs_decoding` still has anything to find out."""
+        return bool(self._readers or self._batches_to_survey)
+
+    def count_tested(self, records: Sequence[RecordContents]) -> None:
+        """Note that the filter has tested these records one by one."""
+        self._records_to_decode -= len(records)
+        if self._batches_to_survey and records:
+            self._batches_to_survey -= 1
+            self._survey.observe(records[-1].key)
+
+    def needs_decoding(self, content: bytes, start: int, end: int) -> bool:
+        """Return whether the records in this byte range could match without containing the filter's needles.
+
+        One producer writes a whole batch, so its first record stands for the others. After one decoded record, the
+        topic's other batches are decoded too.
+        """
+        key, value = first_key_and_value(content, start, with_value=self._rewriter.tests_values)
+        if self._batches_to_survey:
+            self._batches_to_survey -= 1
+            self._survey.observe(key)
+        if not self._readers:
+            return False
+        if self.uses_command or self._records_to_decode > 0 or self._rewriter.has_binary_headers:
+            return True
+        if self._rewriter.tests_values and self._needs_values(value):
+            return True
+        return self._rewriter.tests_keys and self._needs_keys(key, content, start, end)
+
+    def _needs_values(self, value: bytes | None) -> bool:
+        values = self._values
+        if value and not values.forms and values.is_plain(value):
+            self._is_count_partial = True
+            return False
+        if values.is_interpreting or values.undecodable < _MAX_COUNTED:
+            return True
+        self._is_count_partial = True
+        return False
+
+    def _needs_keys(self, key: bytes | None, content: bytes, start: int, end: int) -> bool:
+        keys = self._keys
+        if not keys.is_interpreting:
+            return False
+        if key and not keys.is_plain(key):
+            if not keys.learn_form(key):
+                return True
+        # The bytes of a number can all be printable by chance.
+        elif not keys.forms and not (
+            self._rewriter.seeks_number and key and len(key) in (4, 8) and not key.isdigit()
+        ):
+            return False
+        if self._typed is None or len(self.filter.conditions) > 1 or not keys.forms <= SEARCHABLE_FORMS:
+            return True
+        needles = self._typed.needles(has_json=TextForm.JSON in keys.forms)
+        if keys.form is DataFormat.UUID:
+            needles.append(self._typed.typed.upper())
+        return any(find_last(content, needle, start, end) >= 0 for needle in needles)
+
+    def stored_key(self, key: bytes, samples: Iterable[bytes]) -> bytes | None:
+        """Return the bytes that the partitioner hashed for the filter's exact key, or None if they are unknown."""
+        if self._typed is None:
+            return key
+        for sample in () if self._has_sampled_keys else samples:
+            self._has_sampled_keys = True
+            self._survey.observe(sample)
+            if not self._keys.is_interpreting:
+                break  # Only the explanation needs a sample.
+        if not self._keys.is_interpreting:
+            return key
+        return None if self._keys.process else self._survey.stored_bytes(self._typed)
+
+    def prefetch(
+        self, records: Sequence[RecordContents], missing: EvaluationPendingError
+    ) -> EvaluationPendingError:
+        """Extend a wait for the decoder command to the next records, which saves a thread switch for each."""
+        requests = [
+            (reader.process, data)
+            for record in records[:_COMMAND_BATCH]
+            for reader in self._readers
+            if reader.process and (data := reader.data(record))
+        ]
+
+        async def wait() -> None:
+            await missing.over()
+            await self._commands.prepare(requests)
+
+        return EvaluationPendingError(wait)
+
+    @property
+    def is_conclusive(self) -> bool:
+        """Return whether everything that the filter tested could be compared with what the user typed."""
+        if any(reader.reasons for reader in self._readers):
+            return False
+        if self._keys.is_interpreting or self._has_key_schema or not self._survey.has_encoded_keys:
+            return True
+        is_typed_as_stored = self._typed and self._survey.stored_bytes(self._typed) == self._typed.typed
+        return bool(is_typed_as_stored) or self._survey.explain() is None
+
+    def explain(self, *, has_matches: bool) -> Iterator[str]:
+        """Yield sentences about undecodable data and, if nothing matched, about the keys and fields."""
+        for reader in self._readers:
+            for reason, _ in reader.reasons.most_common(1):
+                if count := reader.undecodable:
+                    is_partial = (
+                        self._is_count_partial if reader is self._values else self._records_to_decode <= 0
+                    )
+                    amount = f"{'At least ' * is_partial}{count:,} {reader.part}{'s' * (count != 1)}"
+                    yield f"{amount} could not be decoded: {reason}."
+                elif not has_matches:
+                    yield f"The {reader.part}s were read as numbers or UUIDs, but {reason}."
+        if has_matches:
+            return
+        if not (self._keys.process or self._has_key_schema) and (keys := self._survey.explain()):
+            yield keys
+        for field in self._rewriter.fields:
+            # The names inside a masked value can be data themselves.
+            names_fields = not self._commands.has_masks
+            if reason := field.explain(names_fields=names_fields, is_unwrapped=self._values.is_interpreting):
+                yield reason

@@ -1,0 +1,92 @@
+"""Decoder commands, run as real processes."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import TEXT_FORMATS
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MASK, MaskRule
+from ktui.adapters.records.decoding import command
+from ktui.tui.cli.records.decoding import create_decoder
+from ktui.tui.profiles.decoder_table import parse_decoder_commands
+from ktui.tui.profiles.table import ConfigTable
+from tests.support.searches import offsets, search
+from tests.tui.scripted_tail import record
+
+REVERSE = """
+import base64, json, os, sys
+for line in sys.stdin:
+    text = base64.b64decode(line).decode()[::-1]
+    print("?" if text == "?" else json.dumps({"text": text, "pid": os.getpid()}), flush=True)
+"""
+Profile = Callable[..., ConnectionConfig]
+
+
+@pytest.fixture
+def profile(tmp_path: Path) -> Iterator[Profile]:
+    table = ConfigTable(
+        {"decoders": {"ord*": [sys.executable, "-S", "decode.py"]}}, (), str(tmp_path / "config.toml"), ""
+    )
+    commands = parse_decoder_commands(table)
+
+    def create(script: str, *masks: MaskRule) -> ConnectionConfig:
+        (tmp_path / "decode.py").write_text(script)
+        return ConnectionConfig(decoder_commands=commands, mask_rules=masks)
+
+    yield create
+    command.shared_process(commands[0]).stop()
+
+
+async def test_one_process_serves_the_display_and_the_filters(profile: Profile) -> None:
+    target = profile(REVERSE)
+    records = [record(n, value=value) for n, value in enumerate([b"cba", b"?", None, b"\n" * 300_000])]
+    for text in (".text = abc", "abc"):
+        run = await search(text, records, TEXT_FORMATS, target)
+        assert offsets(run) == [0]
+        assert run.view().hints[0].startswith("1 value ")
+    decoder, changed, new = create_decoder(target), asyncio.Event(), record(9, value=b"wen")
+    decoder.on_change = changed.set
+    assert decoder.read_part(new, RecordPart.VALUE).note
+    await changed.wait()
+    first, second = (json.loads(decoder.read_part(each, RecordPart.VALUE).text) for each in (records[0], new))
+    assert second == {"text": "new", "pid": first["pid"]}
+
+
+async def test_masks_apply_to_the_output(profile: Profile) -> None:
+    decoder = create_decoder(profile(REVERSE, MaskRule("orders", ".text")))
+    records = [record(0, value=b"secret"), record(1, value=b"?")]
+    await decoder.prepare(records)
+    decoded, undecoded = (decoder.read_part(each, RecordPart.VALUE) for each in records)
+    assert (json.loads(decoded.text)["text"], decoded.shows_bytes, undecoded.text) == (MASK, False, MASK)
+
+
+@pytest.mark.parametrize(
+    ("script", "reason"),
+    [
+        ("raise SystemExit('no such codec')", r"status 1 \(no such codec\)"),
+        ("input(); input()", "did not respond"),
+        ("import os; input(); os.write(1, b'1\\n2\\n'); input()", "more than one line"),
+    ],
+)
+async def test_a_failure_is_named(
+    profile: Profile, script: str, reason: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    if "respond" in reason:
+        monkeypatch.setattr(command, "RESPONSE_TIMEOUT_S", 0.2)
+    with pytest.raises(command.DecoderCommandError, match=reason):
+        await search(".id", [record(0)], TEXT_FORMATS, profile(script))
+
+
+async def test_standard_error_is_not_quoted_under_a_mask(profile: Profile) -> None:
+    decoder = create_decoder(profile("raise SystemExit('secret')", MaskRule("orders", ".text")))
+    await decoder.prepare([record(0)])
+    assert "status 1" in str(decoder.command_error)
+    assert "secret" not in f"{decoder.command_error} {decoder.read_part(record(0), RecordPart.VALUE)}"

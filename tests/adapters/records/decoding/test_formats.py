@@ -1,0 +1,103 @@
+"""Detected and stated formats, their limits, and masks under each of them."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import struct
+from random import Random
+
+import cramjam
+import msgpack
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MASK, MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.tui.cli.records import tail_text
+from ktui.tui.cli.records.decoding import create_decoder
+from ktui.tui.exports.record_json import record_document, record_line
+from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.adapters.records.decoding.test_decoder import avro, framed
+from tests.adapters.records.matching.test_displayed_is_found import WRITERS, envelope
+from tests.support.searches import offsets, search
+from tests.tui.scripted_tail import record
+
+AUTO = Decoder(formats=AUTO_FORMATS)
+
+
+@pytest.mark.parametrize(
+    ("data", "name", "content"),
+    [
+        (struct.pack(">d", 21.5), "float64", 21.5),
+        (struct.pack(">q", 2**53 + 1), "int64", 2**53 + 1),
+        (
+            envelope(-5, 1, "é"),
+            "connect json",
+            {"total": -0.05, "at": "1970-01-01T00:00:00.001Z", "name": "é"},
+        ),
+        (
+            msgpack.packb({1: b"\xff", "at": msgpack.Timestamp(10, 5_000)}),
+            "msgpack",
+            {"1": "/w==", "at": "1970-01-01T00:00:10.000005Z"},
+        ),
+        (gzip.compress(b'{\n"a": 1}', mtime=0), "gzip json", {"a": 1}),
+        (bytes(cramjam.zstd.compress(b"hello")), "zstd text", "hello"),
+    ],
+)
+def test_an_export_adds_the_decoded_value_and_keeps_the_bytes(
+    data: bytes, name: str, content: object
+) -> None:
+    (line,) = record_line(record(0, value=data), AUTO).splitlines()
+    document = json.loads(line)
+    assert document.pop("decoded") == {"value": content, "value_format": name}
+    assert document == record_document(record(0, value=data), Decoder())
+
+
+@pytest.mark.parametrize("path", [".name", ".payload.name", "..name"])
+@pytest.mark.parametrize("form", DataFormat)
+def test_a_mask_holds_under_every_format(form: DataFormat, path: str) -> None:
+    masks = Masks([MaskRule("orders", path, part) for part in RecordPart])
+    decoder = Decoder(masks=masks, formats=RecordFormats(form, form))
+    wrapped, packed = envelope(1, 1, "secret"), msgpack.packb({"name": "secret"})
+    for data in (b'{"name":"secret"}', wrapped, gzip.compress(wrapped), packed, packed + b"x", b"secret\0\0"):
+        each = record(0, data, data)
+        document = record_document(each, decoder)
+        assert document["masked"] == ["key", "value"]
+        assert MASK in document["value"]
+        assert "secret" not in json.dumps(document) + tail_text.record_line(each, None, decoder)
+
+
+@pytest.mark.parametrize("codec", ["gzip", "zstd"])
+def test_decompression_is_bounded(codec: str) -> None:
+    fits, too_large = (
+        bytes(getattr(cramjam, codec).compress(b"x" * size)) for size in (16 << 20, (16 << 20) + 1)
+    )
+    assert "1 MiB" in AUTO.read(fits, "t", RecordPart.VALUE).note
+    assert len(AUTO.for_whole_records().read(fits, "t", RecordPart.VALUE).text) == 16 << 20
+    assert "16 MiB" in AUTO.for_whole_records().read(too_large, "t", RecordPart.VALUE).note
+
+
+@pytest.mark.parametrize("form", DataFormat)
+def test_damaged_data_still_exports_as_json(form: DataFormat) -> None:
+    chance, decoder = Random(str(form)), Decoder(formats=RecordFormats(form, form))
+    for write in [*WRITERS.values()] * 10:
+        data = bytearray(write(chance))
+        data[chance.randrange(len(data))] = chance.randrange(256)
+        each = record(0, bytes(data), bytes(data[: chance.randint(0, 2 * len(data))]))
+        assert json.loads(record_line(each, decoder))["size"] == each.size
+
+
+async def test_a_stated_format_wins_over_a_schema_prefix_and_large_avro_is_decoded() -> None:
+    schema = {"type": "record", "name": "Scan", "fields": [{"name": "body", "type": "string"}]}
+    each = record(0, (987_654_321).to_bytes(8), framed(1, avro(schema, {"body": "x" * (2 << 20)})))
+    with StubRegistry() as registry:
+        registry.add(1, schema)
+        target = ConnectionConfig(schema_registry=registry.url)
+        decoder = create_decoder(target, RecordFormats(DataFormat.INT64))
+        await decoder.prepare([each])
+        assert '  987654321  Scan {"body":"xx' in tail_text.record_line(each, 200, decoder)
+        run = await search("key=987654321 and .body", [each], decoder.formats, target)
+        assert (offsets(run), run.view().notes) == ([0], ())

@@ -1,0 +1,121 @@
+"""Shorthands for keys, paths through Connect's envelope, partition prediction, and explanations of a miss."""
+
+from __future__ import annotations
+
+import gzip
+import zlib
+from collections.abc import Callable
+from uuid import NAMESPACE_OID, uuid5
+
+import msgpack
+import pytest
+
+from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
+from ktui.adapters.records.filters.conditions import RecordContents
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from tests.adapters.records.matching.test_displayed_is_found import envelope
+from tests.support.searches import offsets, search
+from tests.tui.scripted_tail import record
+
+WINDOW = (1_790_000_040_000).to_bytes(8)
+ORDER = envelope(25_000, 86_400_000, "Ann")
+KEYS = [
+    (lambda n: b"c%d" % n, "key=c1007", True),
+    (lambda n: n.to_bytes(8), "key=1007", True),
+    (lambda n: uuid5(NAMESPACE_OID, str(n)).bytes, f"key:uuid={uuid5(NAMESPACE_OID, '1007')}", True),
+    (lambda n: b'{"id":%d}' % n, 'key={"id":1007}', True),
+    (lambda n: b'{"id":%d}' % n, 'key={"id": 1007}', False),
+    (lambda n: b'{"id":%d}' % n, "key=1007", False),
+    (lambda n: b'"c%d"' % n, "key=c1007", False),
+    (lambda n: b"c%d" % n + WINDOW, "key=c1007", False),
+    (lambda n: b'{"schema":null,"payload":{"id":%d}}' % n, "key=1007", False),
+]
+
+
+@pytest.mark.parametrize(("write", "text", "is_predicted"), KEYS)
+async def test_a_key_is_found_and_its_partition_is_right_or_unknown(
+    write: Callable[[int], bytes], text: str, is_predicted: bool
+) -> None:
+    run = await search(text, [record(n, write(n)) for n in range(1_020)])
+    assert offsets(run) == [1007]
+    run.learner = PartitionerLearner(12)
+    for key in map(write, range(100)):
+        run.learner.observe(zlib.crc32(key) % 12, key)
+    run.update_evidence()
+    assert run.evidence.partition == (zlib.crc32(write(1007)) % 12 if is_predicted else None)
+
+
+@pytest.mark.parametrize(("write", "text"), [case[:2] for case in KEYS[:7]])
+async def test_a_key_search_still_skips_batches(
+    write: Callable[[int], bytes], text: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    tested, holds = [], Filter.holds
+
+    def counted(self: Filter, contents: RecordContents) -> bool:
+        tested.append(contents)
+        return holds(self, contents)
+
+    monkeypatch.setattr(Filter, "holds", counted)
+    assert offsets(await search(text, [record(n, write(n)) for n in range(2_000)])) == [1007]
+    assert len(tested) < 1_020
+
+
+@pytest.mark.parametrize(
+    "text",
+    [".payload.name = Ann", ".payload.name != Ann", ".payload.at > 5", ".payload.at != 86400000",
+     '.payload.total = "AAAAYag="', ".schema.type = struct", ".payload.name = null", ".payload.x = null", "Decimal"],
+)  # fmt: skip
+async def test_paths_into_the_envelope_keep_their_meaning(text: str) -> None:
+    records = [record(0, value=ORDER), record(1, value=envelope(1, 1, "Bo"))]
+    assert offsets(await search(text, records)) == offsets(await search(text, records, TEXT_FORMATS))
+
+
+@pytest.mark.parametrize("text", [".total > 100", ".payload.total = 250", '.at >= "1970-01-02"', "250.00"])
+async def test_logical_types_are_searched(text: str) -> None:
+    assert offsets(await search(text, [record(0, value=ORDER), record(1, value=envelope(1, 1, "Bo"))])) == [0]
+
+
+@pytest.mark.parametrize(
+    ("text", "data", "words", "is_conclusive"),
+    [
+        ("key=c7", b"c7" + WINDOW, ["--key-format windowed"], False),
+        ("key=7", b'{"id":7}', ["--key-format json"], False),
+        ("key=7", None, ["no key"], True),
+        ("value=1500", (1500).to_bytes(8), ["9 values", "--value-format int64"], False),
+        ("4711", bytes.fromhex("0000000001ce490202"), ["9 values", "--schema-registry"], False),
+        ("4711", msgpack.packb({"order": 4711}), ["9 values", "--value-format msgpack"], False),
+        (".a = 1", gzip.compress(b'{"a":1}', mtime=0), ["9 values", "--value-format gzip"], False),
+        ("4711", b"\3\0" + bytes.fromhex("b7b4a7f09c964e4aa687fb5de9ef0c63") + b"x", ["Glue"], False),
+        ("4711", (7).to_bytes(9) + b"data", ["Apicurio"], False),
+        (".payload.total > 100", ORDER, ["never a number", "--value-format auto"], True),
+        (".name = Ann", ORDER, ["field .name", ".payload.name"], True),
+        (".after.status = paid", rb'{"after":"{\"status\":\"paid\"}"}', [".after*="], True),
+    ],
+)
+async def test_an_empty_result_is_explained(
+    text: str, data: bytes | None, words: list[str], is_conclusive: bool
+) -> None:
+    records = [record(n, data) if text.startswith("key") else record(n, value=data) for n in range(9)]
+    run = await search(text, records, TEXT_FORMATS)
+    (hint,) = run.view().hints
+    assert [word for word in words if word not in hint] == []
+    assert run.filter.interpreter is not None
+    assert (offsets(run), run.filter.interpreter.is_conclusive) == ([], is_conclusive)
+
+
+@pytest.mark.parametrize("text", ["key=c1", ".id = 2", "other"])
+async def test_a_true_miss_has_no_hint(text: str) -> None:
+    assert (await search(text, [record(0)], AUTO_FORMATS)).view().hints == ()
+
+
+async def test_the_trace_header_of_cloudevents() -> None:
+    header = ("ce_traceparent", f"00-{'ab' * 16}-{'cd' * 8}-01".encode())
+    assert offsets(await search(f"trace:id={'ab' * 16}", [record(0), record(1, headers=(header,))])) == [1]
+
+
+def test_agreement_by_chance_is_not_blamed_on_a_second_partitioner() -> None:
+    learner = PartitionerLearner(2)
+    for number in range(23):
+        learner.observe(number // 12, b"user%d" % number + WINDOW)
+    assert "no known partitioner" in str(learner.evidence(b"user1").why_all)

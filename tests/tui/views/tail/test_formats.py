@@ -1,0 +1,24 @@
+"""The Records screen detects formats, names them, and lets the user override them."""
+
+from __future__ import annotations
+
+from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
+from tests.adapters.records.matching.test_displayed_is_found import envelope
+from tests.tui.scripted_tail import Tails, record
+from tests.tui.views.tailing import give, tail_of
+
+
+async def test_formats_are_detected_named_and_overridden(tails: Tails) -> None:
+    records = [record(n, (4_700 + n).to_bytes(4), envelope(25_000 + n, 0, "Ann")) for n in range(3)]
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, records, hints=("Use --key-format hex.",))
+        assert tails.last.spec.formats == AUTO_FORMATS
+        for text in ("key: int32", "value: connect json", "4701", "250.01", ":key-format hex"):
+            assert text in ui.text
+        await ui.press("colon")
+        await ui.type("key-format HEX")
+        await ui.press("enter")
+        await ui.until(lambda: tails.count == 2)
+        await give(ui, tails.last, records)
+        assert tails.last.spec.formats == RecordFormats(DataFormat.HEX, DataFormat.AUTO)
+        assert "00 00 12 5d" in ui.text
