@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from functools import cache
 from itertools import chain, islice
 from typing import Any, Final, Protocol
 
@@ -237,6 +238,20 @@ def has_schema_values(data: bytes, batch: RecordBatch, body: bytes | None) -> bo
         return True
     at += value
     return content.find(VALUE_HEADER, at, min(end, at + _HEADER_SEARCH_BYTES)) >= 0
+
+
+@cache
+def plain_key_pattern(*, excludes_numbers: bool) -> re.Pattern[bytes]:
+    """Return a pattern for a magic 2 record whose key is under 64 bytes of printable ASCII, and is not JSON.
+
+    The bytes of a binary number can be printable by chance. With `excludes_numbers`, keys of that size must be digits.
+    """
+    keys = (
+        rb'\x%02x(?![{\["])[%s]{%d}'
+        % (2 * size, b"0-9" if excludes_numbers and size in (4, 8) else b" -~", size)
+        for size in range(1, 64)
+    )
+    return re.compile(_UP_TO_KEY.pattern + b"(?:%s)" % b"|".join(keys))
 
 
 def first_key_and_value(content: bytes, start: int, *, with_value: bool) -> tuple[bytes | None, bytes | None]:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.client.batches.compiled_reader import first_key_and_value
+from ktui.adapters.client.batches.compiled_reader import first_key_and_value, plain_key_pattern
 from ktui.adapters.common.data_formats import DataFormat, RecordFormats
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
@@ -56,6 +56,12 @@ class DisplayMatcher:
         self.uses_command = any(reader.process for reader in self._readers)
         key = wanted.exact_key
         self._typed = TypedKey(key) if key is not None and KeyIs(key) in rewriter.key_conditions else None
+        is_key_search = self._readers == [self._keys] and key_format in (DataFormat.AUTO, DataFormat.UUID)
+        self._plain_key = (
+            plain_key_pattern(excludes_numbers=rewriter.seeks_number)
+            if is_key_search and not self.uses_command
+            else None
+        )
         self._survey = KeySurvey(key_format)
         self._has_key_schema = schemas.all_keys
         self._batches_to_survey = _SURVEYED_BATCHES if rewriter.key_conditions else 0
@@ -80,6 +86,9 @@ class DisplayMatcher:
         One producer writes a whole batch, so its first record stands for the others. After one decoded record, the
         topic's other batches are decoded too.
         """
+        is_all_plain = self._records_to_decode <= 0 and not self._keys.forms
+        if is_all_plain and self._plain_key is not None and self._plain_key.match(content, start):
+            return False
         key, value = first_key_and_value(content, start, with_value=self._rewriter.tests_values)
         if self._batches_to_survey:
             self._batches_to_survey -= 1
