@@ -70,12 +70,12 @@ class Decoder:
         self.command_error: DecoderCommandError | None = None
         """The failure of a decoder command during the last `prepare`, if any."""
         self._commands = CommandReader(commands, has_masks=bool(masks.rules))
-        self._max_bytes = MAX_DECODE_BYTES
+        self.max_bytes = MAX_DECODE_BYTES
 
     def for_whole_records(self) -> Decoder:
         """Return a decoder with the same caches that also decodes records that are too large for a list row."""
         decoder = copy(self)
-        decoder._max_bytes = MAX_WHOLE_BYTES
+        decoder.max_bytes = MAX_WHOLE_BYTES
         return decoder
 
     def read(
@@ -90,7 +90,7 @@ class Decoder:
             return NULL
         if not self.is_masked(topic, part, headers):
             reading = self._interpret(data, topic, part, headers, most)
-        elif len(data) > self._max_bytes:
+        elif len(data) > self.max_bytes:
             note = "too large to mask individual fields"
             return DecodedText(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
         else:
@@ -139,7 +139,7 @@ class Decoder:
                 return self._commands.read(process, data) or _read_with_note(
                     data, self._commands.request(process, data, self.on_change), most
                 )
-            reading = read_format(data, self.formats.of(part), part, self._max_bytes)
+            reading = read_format(data, self.formats.of(part), part, self.max_bytes)
         except ValueError as error:
             return by_schema or _read_with_note(data, str(error), most)
         if reading is None:
@@ -244,8 +244,8 @@ class Decoder:
         found = self._registry.get(reference.schema, self.on_change)
         if isinstance(found, UnavailableSchema):
             return _read_with_note(data, found.reason, most)
-        if len(data) > self._max_bytes:
-            note = f"too large to decode with schema {reference.schema} (over {self._max_bytes >> 20} MiB)"
+        if len(data) > self.max_bytes:
+            note = f"too large to decode with schema {reference.schema} (over {self.max_bytes >> 20} MiB)"
             return _read_with_note(data, note, most)
         reader = self._get_reader(found)
         if isinstance(reader, str):

@@ -179,7 +179,8 @@ class DisplayMatcher:
                         self._is_count_partial if reader is self._values else self._records_to_decode <= 0
                     )
                     amount = f"{'At least ' * is_partial}{count:,} {reader.part}{'s' * (count != 1)}"
-                    yield f"{amount} could not be decoded: {reason}."
+                    mostly = ". The most common reason:" if len(reader.reasons) > 1 else ":"
+                    yield f"{amount} could not be decoded{mostly} {reason}."
                 elif not has_matches:
                     yield f"The {reader.part}s were read as numbers or UUIDs, but {reason}."
         if has_matches:

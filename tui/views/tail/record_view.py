@@ -12,7 +12,8 @@ from textual.binding import Binding, BindingType
 from textual.worker import Worker, WorkerState
 
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.decoder import MAX_DECODE_BYTES, Decoder
+from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -88,11 +89,11 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
     ) -> None:
         super().__init__()
         self._state = state
-        self._decoder = decoder.for_whole_records()
+        self._decoder = decoder
         self._run = run
         self._snapshot = view
         self.record = record
-        self._display_options = RecordDisplayOptions(self._decoder, state.times)
+        self._display_options = RecordDisplayOptions(decoder, state.times)
         self._remark = ""
         self._header = StatusLine(id="header")
         self._tabs = ScreenTabs()
@@ -114,6 +115,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
 
     def on_mount(self) -> None:
         self._decoder.on_change = self._schema_loaded
+        self._decoder.max_bytes = MAX_WHOLE_BYTES
         self._panel.focus()
         self._update_header()
         self.set_interval(1.0, self._update_header)
@@ -139,6 +141,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
 
     def on_unmount(self) -> None:
         self._decoder.on_change = self._previous_on_change
+        self._decoder.max_bytes = MAX_DECODE_BYTES
 
     def _schema_loaded(self) -> None:
         """Notify the decoder's previous listener, and redraw the record with the newly loaded schema."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import gzip
+
 from ktui.adapters.common.data_formats import AUTO_FORMATS, DataFormat, RecordFormats
 from tests.adapters.records.matching.test_displayed_is_found import envelope
 from tests.tui.scripted_tail import Tails, record
@@ -22,3 +24,11 @@ async def test_formats_are_detected_named_and_overridden(tails: Tails) -> None:
         await give(ui, tails.last, records)
         assert tails.last.spec.formats == RecordFormats(DataFormat.HEX, DataFormat.AUTO)
         assert "00 00 12 5d" in ui.text
+
+
+async def test_a_value_too_large_for_the_list_is_decoded_when_opened(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [record(0, value=gzip.compress(b"inflated " * 200_000))])
+        assert "inflated inflated" not in ui.text
+        await ui.press("enter")
+        await ui.until(lambda: "inflated inflated" in ui.text)
