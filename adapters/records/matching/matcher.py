@@ -182,7 +182,7 @@ class DisplayMatcher:
                     mostly = ". The most common reason:" if len(reader.reasons) > 1 else ":"
                     yield f"{amount} could not be decoded{mostly} {reason}."
                 elif not has_matches:
-                    yield f"The {reader.part}s were read as numbers or UUIDs, but {reason}."
+                    yield f"The {reader.part}s were read as numbers, but {reason}."
         if has_matches:
             return
         if not (self._keys.process or self._has_key_schema) and (keys := self._survey.explain()):

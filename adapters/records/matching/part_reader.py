@@ -95,7 +95,7 @@ class PartReader:
             has_id_header = any(name == ID_HEADERS[self.part] for name, _ in record.headers)
             if has_id_header or not is_text(data):
                 self._count_undecodable(data, has_schema=has_id_header or has_schema_prefix(data))
-        elif self.part is RecordPart.VALUE and has_schema_prefix(data):
+        elif reading.form is TextForm.INT64 and has_schema_prefix(data):
             self.reasons[f"some may use a schema; {suggest_format(self.part, reading)} if they do not"] += 1
         return reading
 

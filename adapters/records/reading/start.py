@@ -15,6 +15,9 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.common.data_formats import (
+    DataFormat,
+)
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
@@ -324,7 +327,9 @@ def make_filter_adapter(
 
     if registry is None or not registry.may_have_schema(topic):
         fields, schemas = CachingJsonReader(None, report_undecoded), NO_TEXT_DECODERS
-        texts = TextDecoders(make_raw_key_reader(report_undecoded))
+        texts = TextDecoders(
+            make_raw_key_reader(report_undecoded, reads_numbers=formats.key is DataFormat.AUTO)
+        )
     else:
         fields, schemas = _schema_readers(registry, topic, report_undecoded)
         texts = schemas

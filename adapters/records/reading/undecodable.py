@@ -10,6 +10,7 @@ from typing import Final
 
 from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 from ktui.adapters.parsing.json_fields import ABSENT, try_parse_json
+from ktui.adapters.records.decoding.formats import read_scalar
 from ktui.adapters.records.filters.conditions import ReadJson, ReadText
 
 Headers = Sequence[tuple[str, bytes | None]]
@@ -54,10 +55,17 @@ class CachingJsonReader:
             self._report(NO_REGISTRY)
 
 
-def make_raw_key_reader(tell: Callable[[str], object]) -> Callable[[bytes | None, Headers], None]:
-    """Return a key reader for use without a registry. It decodes nothing, and reports keys that use a schema."""
+def make_raw_key_reader(
+    tell: Callable[[str], object], *, reads_numbers: bool = False
+) -> Callable[[bytes | None, Headers], None]:
+    """Return a key reader for use without a registry. It decodes nothing, and reports keys that use a schema.
+
+    With `reads_numbers`, a number or UUID that starts like a schema ID is not reported.
+    """
 
     def read(key: bytes | None, headers: Headers) -> None:
+        if key and reads_numbers and has_schema_prefix(key) and read_scalar(key):
+            return
         if key and _has_schema(key, headers, _KEY_HEADER):
             tell(KEYS_AS_BYTES)
 

@@ -119,3 +119,10 @@ def test_agreement_by_chance_is_not_blamed_on_a_second_partitioner() -> None:
     for number in range(23):
         learner.observe(number // 12, b"user%d" % number + WINDOW)
     assert "no known partitioner" in str(learner.evidence(b"user1").why_all)
+
+
+async def test_a_long_that_starts_like_a_schema_id_is_questioned_only_after_a_miss() -> None:
+    records = [record(0, (987_654_321).to_bytes(8))]
+    found = await search("key=987654321", records)
+    assert (offsets(found), found.view().notes, found.view().hints) == ([0], (), ())
+    assert "schema" in (await search("key=c4", records)).view().hints[0]
