@@ -18,8 +18,10 @@ from ktui.adapters.common.address_advice import advertised_address_advice
 from ktui.adapters.common.errors import (
     AdapterError,
     AdvertisedAddressError,
+    AuthenticationError,
     ClusterMismatchError,
     ConnectError,
+    FailureKind,
 )
 from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -28,6 +30,12 @@ PERIOD_S: Final = 1.0
 PROBE_PERIOD_S: Final = 5.0
 SPREAD_S: Final = 0.5
 """The time within which all connection attempts of one probe start."""
+_WRONG_LISTENER_KINDS: Final = (
+    FailureKind.SASL,
+    FailureKind.SERVER_CERTIFICATE,
+    FailureKind.SERVICE_PRINCIPAL,
+)
+"""The authentication failures that a wrong advertised host name or port can cause."""
 
 
 class AdvertisedPoller(Poller):
@@ -71,7 +79,8 @@ class AdvertisedPoller(Poller):
             # `MismatchPoller` reports addresses that lead to another cluster.
             are_foreign = all(isinstance(error, ClusterMismatchError) for error in group.exceptions)
             if self._needs_probe() and not are_foreign:
-                raise AdapterError(self._unreachable_message(brokers, group.exceptions[0])) from None
+                unreachable = AdapterError(self._unreachable_message(brokers, group.exceptions[0]))
+                raise next(filter(_blames_credentials, group.exceptions), unreachable) from None
         else:
             if self.state.fault_locations(self.what):
                 self._versions.hurry()
@@ -96,3 +105,12 @@ class AdvertisedPoller(Poller):
         if isinstance(error, AdvertisedAddressError):
             return f"{message}; {advertised_address_advice(error.address, error.also_at)}"
         return f"{message}; check advertised.listeners"
+
+
+def _blames_credentials(error: Exception) -> bool:
+    """Return whether ktui's credentials have expired or were rejected. The bootstrap connection can outlive them."""
+    return isinstance(error, AuthenticationError) or (
+        isinstance(error, ConnectError)
+        and error.kind.is_authentication
+        and error.kind not in _WRONG_LISTENER_KINDS
+    )

@@ -62,11 +62,9 @@ CLUSTER_UNREACHABLE_KEY: Final = problem_key(ProblemKind.CLUSTER_UNREACHABLE, Pr
 
 def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem if no broker responds, so that nothing can be read or written from this machine."""
-    if (fault := snapshot.listener_fault) is not None:
-        yield _unreachable_listeners_problem(snapshot, fault)
-        return
-    if (fault := snapshot.authentication_fault) is not None:
-        yield _authentication_problem(snapshot, fault)
+    if (fault := snapshot.listener_fault or snapshot.authentication_fault) is not None:
+        build = _authentication_problem if fault.is_authentication else _unreachable_listeners_problem
+        yield build(snapshot, fault)
         return
     since, reason = None, "no broker is registered"
     if snapshot.is_unanswered:

@@ -10,9 +10,12 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.problems.brokers import check_cluster_unreachable
+from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep, FailureKind
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.polling.advertised import AdvertisedPoller
+from ktui.adapters.problems.model import SuggestedAction
 from ktui.tui.clusters.summary import ClusterHealth
 from ktui.tui.problems.verdict import health_verdict
 from ktui.widgets.text.cells import Tone
@@ -42,6 +45,30 @@ async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
         Tone.BAD,
     )
     assert snapshot.topics.health.offline == 0, "other clients may well be served"
+
+
+@pytest.mark.parametrize(
+    ("error_class", "kind", "action"),
+    [
+        (ConnectError, FailureKind.TICKET, SuggestedAction.AUTHENTICATE),
+        (AuthenticationError, FailureKind.SASL, SuggestedAction.AUTHENTICATE),
+        (ConnectError, FailureKind.SERVICE_PRINCIPAL, SuggestedAction.CHECK_LISTENERS),
+    ],
+)
+async def test_listeners_are_not_blamed_for_expired_credentials(
+    server: Foreign,
+    monkeypatch: pytest.MonkeyPatch,
+    error_class: type[ConnectError],
+    kind: FailureKind,
+    action: SuggestedAction,
+) -> None:
+    error = error_class("127.0.0.1:1", ConnectStep.SASL, "failed", kind)
+    monkeypatch.setattr(AdvertisedPoller, "_connect", AsyncMock(side_effect=error))
+    async with open_cluster(
+        ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
+    ) as cluster:
+        snapshot = await cluster.with_reachability(await cluster.snapshot())
+    assert [problem.next for problem in check_cluster_unreachable(snapshot)] == [action]
 
 
 async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyPatch) -> None:
