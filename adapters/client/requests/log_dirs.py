@@ -49,8 +49,6 @@ class LogDirs:
     answer_bytes: int = 0
     future_bytes: Mapping[str, Mapping[int, int]] = field(default_factory=dict)
     """The bytes that the future replicas have copied so far, by topic and partition index."""
-    occupied_paths: frozenset[str] = field(default=frozenset(), compare=False)
-    """The directories that hold at least one of the requested replicas."""
     directory_bytes: Mapping[str, int] = field(default_factory=dict, compare=False)
     """The bytes of the requested replicas, including future ones, in each directory that holds any."""
 
@@ -92,7 +90,7 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
     if not directories:
         # A broker always has a directory. Before version 3, an empty list means a missing permission.
         raise error_for_code(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
-    return LogDirs(tuple(directories), sizes, len(data), future, frozenset(occupied), occupied)
+    return LogDirs(tuple(directories), sizes, len(data), future, occupied)
 
 
 def _read_directory(

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Collection, Iterable, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
@@ -13,7 +15,7 @@ from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import LogDirUsage
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
-from ktui.adapters.placement.disk_room import DiskRoom, bytes_at, open_directories
+from ktui.adapters.placement.disk_room import DiskRoom, bytes_at, open_directories, volumes
 from ktui.adapters.placement.model import Move
 from ktui.frozen import frozen
 
@@ -95,6 +97,23 @@ class RoomCheck:
                 return f"the disk of broker {broker} would be more than {100 * self._limit:g}% full"
         return None
 
+    def uncertain_brokers(self, move: Move) -> set[int]:
+        """Return the destinations whose room may be larger, because equally full disks look like one."""
+        return {
+            broker
+            for broker in self._rooms.keys() & move.added
+            if any(len(one.paths) > 1 for one in volumes(self._disks.brokers[broker].directories) or ())
+        }
+
+    def with_log_dirs(self, move: Move) -> Move:
+        """Choose a log directory wherever Kafka, which ignores free space, could choose one that has no room."""
+        size, paths = self._size_of(move), dict(move.log_dirs)
+        for broker in (self._rooms.keys() & move.added) - paths.keys():
+            room, usable = self._rooms[broker], open_directories(self._disks.brokers[broker].directories)
+            if not all(room.fits(size, path) for path in usable) and (chosen := room.copy().take(size)):
+                paths[broker] = chosen
+        return replace(move, log_dirs=paths)
+
     def reserve(self, move: Move) -> None:
         """Subtract the bytes that a move has yet to write from the room of its destinations."""
         for broker in self._rooms.keys() & move.added:
@@ -115,34 +134,49 @@ def require_room(disks: DiskReadings, moves: Iterable[Move], limit: float) -> No
         if reason := room.objection(move):
             topic, index = move.partition
             text = f"Cannot move {topic}-{index}: {reason}. Choose another broker, or a higher --limit."
+            if room.uncertain_brokers(move):
+                text += (
+                    " Equally full log directories count as one disk. If they are separate, add --max-moves."
+                )
             raise RequestError(0, "NO_ROOM", text)
         room.reserve(move)
 
 
 async def find_overfilling(
-    admin: AdminClient, disks: DiskReadings, moves: Iterable[Move], limit: float
+    admin: AdminClient, disks: DiskReadings, moves: Collection[Move], limit: float
 ) -> dict[TopicPartition, str]:
     """Return a clause for each running move that writes to a disk which is above the limit or nearly full."""
     found: dict[TopicPartition, str] = {}
+    incoming = dict.fromkeys(disks.brokers, 0.0)
     for move in moves:
-        for broker in disks.brokers.keys() & move.added:
+        size = disks.size_of(move)
+        for broker in incoming.keys() & move.added:
+            incoming[broker] += math.inf if size is None else size
+    for move in moves:
+        for broker in incoming.keys() & move.added:
             directories = disks.brokers[broker].directories
-            full = {one.path: state for one in directories if (state := _fullness(one, limit))}
+            full = {
+                one.path: state for one in directories if (state := _fullness(one, limit, incoming[broker]))
+            }
             if full and len(full) < len(directories):
                 # Only a request for this one replica shows which directory it is in.
                 alone = (await read_disks(admin, (move,), (broker,))).brokers.get(broker)
-                full = {path: state for path, state in full.items() if alone and path in alone.occupied_paths}
+                full = {
+                    path: state for path, state in full.items() if alone and path in alone.directory_bytes
+                }
             for path, state in full.items():
                 disk = "the disk" if len(directories) == 1 else f"log directory {path}"
                 found[move.partition] = f"{disk} of broker {broker} {state}"
     return found
 
 
-def _fullness(directory: LogDirUsage, limit: float) -> str | None:
+def _fullness(directory: LogDirUsage, limit: float, incoming_bytes: float) -> str | None:
     """Return why a directory must receive no more, or None if it has room or does not report its size."""
     total, usable = directory.total_bytes, directory.usable_bytes
     if not total or usable is None:
         return None
     if total - usable > bytes_at(limit, total):
         return f"passed the limit of {100 * limit:g}%"
-    return "was nearly full" if usable < min(_RESERVE_SHARE * total, _MAX_RESERVE_BYTES) else None
+    # Replicas that take less than half of the free space cannot fill the disk, and cancelling them gains little.
+    reserve = min(_RESERVE_SHARE * total, _MAX_RESERVE_BYTES, 2 * incoming_bytes)
+    return "was nearly full" if usable < reserve else None

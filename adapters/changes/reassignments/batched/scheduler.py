@@ -33,6 +33,7 @@ from ktui.adapters.changes.reassignments.batched.verdicts import (
     NO_LEADER,
     Verdict,
     find_partition,
+    has_caught_up,
     judge_move,
     name_partitions,
     pause_reason,
@@ -71,6 +72,7 @@ class MoveScheduler:
         self._freed_at: dict[int, float] = {}
         """The last time at which each broker lost a replica."""
         self._measure_at = 0.0
+        self._caught_up: set[TopicPartition] = set()
         self._withdrawn: dict[TopicPartition, str] = {}
         """The reason for each move that this process is cancelling."""
         self.cancellations = CancellationWatch(context.patience.wait_s)
@@ -106,7 +108,9 @@ class MoveScheduler:
         admin, running = self._context.admin, [move for move in self._in_flight if view.is_running(move)]
         disks = await read_disks(admin, running, view.up)
         self.meter.measure(disks, filter(view.is_running, self._active), time.monotonic())
-        await self._withdraw(await find_overfilling(admin, disks, running, self._journal.settings.limit))
+        # Cancelling a move that has caught up would take an in-sync replica from its partition.
+        copying = [move for move in running if move.partition not in self._caught_up]
+        await self._withdraw(await find_overfilling(admin, disks, copying, self._journal.settings.limit))
 
     async def _withdraw(self, reasons: Mapping[TopicPartition, str]) -> list[TopicPartition]:
         """Cancel running moves, and return those that the controller refuses to cancel. Later rounds see the rest."""
@@ -147,7 +151,9 @@ class MoveScheduler:
         in_flight = self._in_flight
         topics = await read_topics(self._context.admin, in_flight)
         verdicts = self._firm_verdicts(view, topics, baseline)
-        leaders = {move.partition: row.leader for move in in_flight if (row := find_partition(topics, move))}
+        rows = {move.partition: row for move in in_flight if (row := find_partition(topics, move))}
+        leaders = {key: row.leader for key, row in rows.items()}
+        self._caught_up = {key for key, row in rows.items() if has_caught_up(row, self._moves[key])}
         self.meter.leaders = {key: leader for key, leader in leaders.items() if leader >= 0}
         done = (move for move, verdict in verdicts if verdict.state is MoveState.DONE)
         # Kafka replaces a leader only if it is removed. Leaders that the plan does not change are left alone.
@@ -282,7 +288,10 @@ class MoveScheduler:
         return [move for move, verdict in verdicts if verdict.state is MoveState.PENDING]
 
     async def _with_room(self, view: ClusterView, moves: Collection[Move]) -> list[Move]:
-        """Return the moves whose destinations stay under the limit, and postpone the others."""
+        """Return the moves whose destinations stay under the limit, and postpone the others.
+
+        A move to disks that look like one stays queued while other moves fill them, which tells the disks apart.
+        """
         destinations = {broker for move in moves for broker in move.added}
         running = (*self._in_flight, *view.moves_except(self._journal.in_flight))
         arriving = [move for move in running if not destinations.isdisjoint(move.added)]
@@ -292,12 +301,14 @@ class MoveScheduler:
             if disks.size_of(move) is None:
                 disks.require(move.before)
         room, fitting = RoomCheck(disks, arriving, self._journal.settings.limit), []
+        receiving = {broker for move in self._active for broker in move.added}
         for move in moves:
-            if reason := room.objection(move):
+            if (reason := room.objection(move)) is None:
+                fitting.append(room.with_log_dirs(move))
+                room.reserve(fitting[-1])
+                receiving.update(move.added)
+            elif receiving.isdisjoint(room.uncertain_brokers(move)):
                 self._postpone(move, reason)
-            else:
-                room.reserve(move)
-                fitting.append(move)
         return fitting
 
     async def _send(self, moves: Collection[Move]) -> None:

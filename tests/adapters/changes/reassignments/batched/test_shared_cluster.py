@@ -143,6 +143,71 @@ async def test_only_the_directory_of_the_new_replica_counts(
     assert cluster.row(FIRST).replicas == replicas
 
 
+async def test_a_small_move_to_a_nearly_full_disk_is_not_cancelled(cluster: MovingCluster) -> None:
+    cluster.other_bytes, cluster.sizes = {3: 99 * SIZE}, {FIRST: SIZE // 10}
+    evidence = await cluster.run(cluster.plan(OFF_ONE), replace(SETTINGS, limit=1))
+    assert (evidence.is_whole, cluster.started) == (True, [FIRST])
+
+
+async def test_only_the_disks_that_receive_a_replica_count(cluster: MovingCluster) -> None:
+    cluster.other_bytes = dict.fromkeys((1, 2), 98 * SIZE)
+    assert ((await cluster.run(cluster.plan(OFF_ONE))).is_whole, cluster.started) == (True, [FIRST])
+
+
+async def test_the_limit_does_not_cost_a_partition_an_in_sync_replica(cluster: MovingCluster) -> None:
+    moves = cluster.plan(OFF_ONE)
+    cluster.stop(2)
+    cluster.edit(FIRST, isr=(1,))
+    at_ticks(
+        cluster, {10: lambda: cluster.other_bytes.update({3: 86 * SIZE}), 14: lambda: cluster.restart(2)}
+    )
+    assert ((await cluster.run(moves)).is_whole, cluster.started) == (True, [FIRST])
+
+
+def give_disks(cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch, free: Mapping[str, int]) -> None:
+    """Give broker 3 separate disks that hold two replicas each. A new replica goes to /a unless told otherwise."""
+    usual = cluster._describe_log_dirs
+
+    def disk(path: str) -> Mapping[str, Any]:
+        sizes = {
+            row.index: SIZE if 3 in row.isr else 0
+            for row in cluster.topics["orders"].partitions
+            if 3 in row.replicas and cluster.named_dirs.get((3, ("orders", row.index)), "/a") == path
+        }
+        rows = [{"partition_index": index, "partition_size": size} for index, size in sizes.items()]
+        volume = {"total_bytes": 2 * SIZE, "usable_bytes": free[path] - sum(sizes.values())}
+        return {"log_dir": path, "topics": [{"name": "orders", "partitions": rows}], **volume}
+
+    def describe(broker: int, request: object) -> Mapping[str, Any]:
+        return {"results": [*map(disk, free)]} if broker == 3 else usual(broker, request)
+
+    monkeypatch.setattr(cluster, "_describe_log_dirs", describe)
+
+
+async def test_every_disk_of_an_empty_broker_is_filled(
+    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    paths = "/a", "/b", "/c", "/d"
+    give_disks(cluster, monkeypatch, dict.fromkeys(paths, 2 * SIZE))
+    moves = zip(cluster.plan(*[OFF_ONE] * 4), paths, strict=True)
+    evidence = await cluster.run([replace(move, log_dirs={3: path}) for move, path in moves])
+    assert (evidence.done, evidence.notes) == ("Reassigned 4 partitions.", ())
+
+
+async def test_a_move_avoids_a_directory_that_was_above_the_limit_from_the_start(
+    cluster: MovingCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    give_disks(cluster, monkeypatch, {"/a": SIZE // 10, "/b": 2 * SIZE})
+    evidence = await cluster.run(cluster.plan(OFF_ONE))
+    assert (evidence.is_whole, cluster.named_dirs) == (True, {(3, FIRST): "/b"})
+
+
+async def test_directories_that_share_a_disk_stay_under_the_limit(cluster: MovingCluster) -> None:
+    cluster.directories, cluster.other_bytes = ("/a", "/b"), {3: 84 * SIZE}
+    evidence = await cluster.run(cluster.plan(OFF_ONE, OFF_ONE, OFF_ONE))
+    assert (evidence.is_whole, cluster.started) == (False, [FIRST])
+
+
 async def test_cancelling_all_moves_stops_the_run_until_it_is_resumed(cluster: MovingCluster) -> None:
     def cancel_all() -> None:
         for key in list(cluster.copying):
