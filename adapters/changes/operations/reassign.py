@@ -401,11 +401,15 @@ async def _check_drain(context: PlanContext, change: Reassign) -> tuple[str, ...
     """Return a warning if a drain misses hidden topics. Raises RequestError if the change has no moves."""
     hidden, topics = None, context.snapshot.topics
     if (broker := change.drained) is not None:
+        hidden = await check_hidden_replicas(context.admin, broker, lambda name: topics.get(name) is not None)
         if not change.moves and (held := await asyncio.to_thread(replicas_on, broker, topics)):
             reasons = () if change.placement is None else change.placement.notes
             text = " ".join(("Nothing was reassigned.", describe_remaining(broker, held), *reasons))
+            if held.keys() <= {(topic.name, index) for topic in topics for index in topic.moving}:
+                text += " These replicas are already being moved. To follow them, run: ktui partition reassignments"
+                if not change.waits:
+                    raise NothingToDoError(text) if hidden is None else _nothing_to_reassign_error(hidden)
             raise RequestError(0, "BROKER_NOT_EMPTY", text)
-        hidden = await check_hidden_replicas(context.admin, broker, lambda name: topics.get(name) is not None)
     if not change.moves:
         raise _nothing_to_reassign_error(hidden)
     return () if hidden is None else (hidden.sentence,)

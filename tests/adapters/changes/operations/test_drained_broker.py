@@ -7,10 +7,11 @@ import pytest
 from ktui.adapters.changes.admin import ClusterInfo
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.plan import OutcomeState
-from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDoError
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
+from tests.tui.builders import kraft, partition, topic
 
 OFF_2 = Reassign({("orders", 0): (1, 3)}, drained=2)
 REMAIN = "3 partitions remain on broker 2, in 1 topic that you are not authorized to describe."
@@ -77,3 +78,14 @@ async def test_a_broker_without_secrets_is_empty(little: LittleCluster, operator
     operator = operator_of()
     outcome = await operator.apply(await operator.plan(OFF_2), typed="yes")
     assert (outcome.is_done, outcome.notes) == (True, ())
+
+
+@pytest.mark.parametrize("waits", [True, False])
+async def test_a_repeated_drain_fails_only_if_it_was_to_leave_the_broker_empty(
+    little: LittleCluster, operator_of: Make, waits: bool
+) -> None:
+    operator, little.hidden = operator_of(), {}
+    operator.snapshot = lambda: kraft([topic("orders", [partition(0, (1, 3, 2), (1, 2))], moving=(0,))])
+    with pytest.raises(RequestError, match=r"orders-0.*already being moved") as raised:
+        await operator.plan(Reassign({}, waits=waits, drained=2))
+    assert isinstance(raised.value, NothingToDoError) is not waits
