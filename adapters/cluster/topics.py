@@ -27,7 +27,7 @@ from ktui.adapters.cluster.health import (
     unhealthy_partitions,
 )
 from ktui.adapters.cluster.partitions import Column, Partition, column, count_partitions
-from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, lookup_replicas
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -180,13 +180,20 @@ class Topic:
         health = self.health
         if not (self.moving and health.troubled):
             return health
-        moving, isr, factor = set(self.moving), column(self.table, Column.ISR), self.replication_factor or 0
+        moving, factor = set(self.moving), self.replication_factor
+        isr, offline = column(self.table, Column.ISR), column(self.table, Column.OFFLINE)
         copying = [
             which
             for index, which in self.troubles()
             if index in moving
             and which in (PartitionClass.AT_MIN_ISR, PartitionClass.UNDER_REPLICATED)
-            and len(lookup_replicas(isr[index])) >= factor
+            and (offline[index] == UNREPORTED_REPLICA_SET or not lookup_replicas(offline[index]))
+            # Without the factor, nothing shows that a partition at min ISR has all of its old replicas.
+            and (
+                len(lookup_replicas(isr[index])) >= factor
+                if factor
+                else which is PartitionClass.UNDER_REPLICATED
+            )
         ]
         return replace(
             health,

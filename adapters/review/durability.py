@@ -12,7 +12,8 @@ def find_no_spare_replica(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[
     """Yield a finding if min ISR requires every replica. A topic with a single replica is on the problem list."""
     config, factor = facts.config, facts.topic.replication_factor
     if (
-        config is not None
+        len(facts.topic.moving) < facts.topic.partition_count  # Otherwise, the factor is only inferred.
+        and config is not None
         and config.min_isr is not None
         and factor is not None
         and 1 < factor <= config.min_isr

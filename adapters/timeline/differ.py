@@ -101,6 +101,8 @@ class TopicDiffer:
         """Elections that may have lost records, by topic and partition."""
         self.gone_moving: dict[str, int] = {}
         """For each deleted or recreated topic, the number of its partitions that were being reassigned."""
+        self._factors: dict[Topic, int] = {}
+        """The replication factors so far. Finding that of a moving topic reads all of its partitions."""
 
     def add_topic(self, pair: TopicDiff) -> None:
         """Record the changes between the old and new state of one topic."""
@@ -134,7 +136,9 @@ class TopicDiffer:
         self, causes: PossibleCauses, kind: EventKind, topic: Topic, index: int, before: int, after: int
     ) -> None:
         """Add a change row for a topic or partition, with the replication factor as its extra value."""
-        self._builder_for(causes).add(kind, topic.name, index, before, after, topic.replication_factor or 0)
+        if topic not in self._factors:
+            self._factors[topic] = topic.replication_factor or 0
+        self._builder_for(causes).add(kind, topic.name, index, before, after, self._factors[topic])
 
     def _builder_for(self, causes: PossibleCauses) -> ChangeBlockBuilder:
         """Return the row builder for a set of possible causes, creating it if necessary."""

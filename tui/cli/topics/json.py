@@ -53,12 +53,21 @@ def topic_document(snapshot: ClusterSnapshot, topic: Topic, rates: Rates | None 
         "id": topic_id_text(topic.id),
         "internal": topic.is_internal,
         "partitions": topic.partition_count,
-        "replication_factor": topic.replication_factor,
+        "replication_factor": _replication_factor(topic),
         "min_isr": topic.settings.min_isr,
         "health": None if topic.health.not_loaded else str(topic.health.worst),
         "size_bytes": snapshot.sizes.by_topic.get(topic.name),
         "rates": None if rates is None else rate_document(rates.get(topic.name)),
     }
+
+
+def _replication_factor(topic: Topic) -> int | None:
+    """Return the factor, or else the fewest replicas listed, because scripts expect a number while a topic moves."""
+    return (
+        topic.replication_factor
+        or min((len(row.replicas) for row in partitions(topic.table)), default=0)
+        or None
+    )
 
 
 def rate_document(measured: MeasuredRate | None) -> Json:
