@@ -6,15 +6,18 @@ commit nothing until the broker or the controller is back.
 
 from __future__ import annotations
 
-from functools import lru_cache, partial
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from functools import lru_cache
+from itertools import compress
 from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
 from ktui.adapters.cluster.health import PartitionClass, classify_by_numbers
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.partitions import Column, column, joined_columns
 from ktui.adapters.cluster.problems.node_states import NodeCondition, brokers_in
-from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas
+from ktui.adapters.cluster.replica_sets import intern_replicas, lookup_replicas, membership_mask
 from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
 from ktui.frozen import frozen
 
@@ -24,8 +27,9 @@ _COLUMNS: Final = (Column.LEADER, Column.REPLICAS, Column.ISR)
 class _Blockers(NamedTuple):
     """The brokers that writes may be waiting for."""
 
-    silent: frozenset[int]
-    dead: frozenset[int]
+    awaited: frozenset[int]
+    """The silent brokers, and the missing ones if no controller can take them out of an ISR."""
+    missing: frozenset[int]
 
 
 _by_chunk: Final[WeakKeyDictionary[TopicChunk, tuple[_Blockers, int]]] = WeakKeyDictionary()
@@ -44,25 +48,24 @@ class Stalls:
     def from_snapshot(snapshot: ClusterSnapshot) -> Stalls | None:
         """Return the stalls, or None if no broker can cause any."""
         is_lasting = snapshot.is_metadata_frozen
-        dead = brokers_in(snapshot, NodeCondition.MISSING) if is_lasting else frozenset()
-        blockers = _Blockers(brokers_in(snapshot, NodeCondition.NOT_RESPONDING), dead)
-        return (
-            Stalls(blockers, snapshot.reported_topics or snapshot.topics, is_lasting)
-            if any(blockers)
-            else None
-        )
+        silent = brokers_in(snapshot, NodeCondition.NOT_RESPONDING)
+        missing = brokers_in(snapshot, NodeCondition.MISSING)
+        if not (awaited := silent | missing if is_lasting else silent):
+            return None
+        return Stalls(_Blockers(awaited, missing), snapshot.reported_topics or snapshot.topics, is_lasting)
 
     def includes(self, name: str, index: int) -> bool:
         """Return whether a partition is stalled."""
         topic = self.reported.get(name)
         if topic is None or index >= topic.partition_count:
             return False
-        return self._predicate(topic)(*(column(topic.table, which)[index] for which in _COLUMNS))
+        row = tuple(column(topic.table, which)[index] for which in _COLUMNS)
+        return _is_stalled(self.blockers, _min_isr_of(topic), row)
 
     def count_in(self, name: str) -> int:
         """Return the number of stalled partitions of a topic."""
         topic = self.reported.get(name)
-        return 0 if topic is None else self._count(topic)
+        return 0 if topic is None else _count_in_topic(self.blockers, topic)
 
     def total(self) -> int:
         """Return the number of stalled partitions. Only chunks that have changed are scanned."""
@@ -70,15 +73,9 @@ class Stalls:
         for chunk in self.reported.chunks:
             cached = _by_chunk.get(chunk)
             if cached is None or cached[0] != self.blockers:
-                cached = _by_chunk[chunk] = self.blockers, sum(map(self._count, chunk.topics))
+                cached = _by_chunk[chunk] = self.blockers, _count(self.blockers, chunk.topics)
             total += cached[1]
         return total
-
-    def _count(self, topic: Topic) -> int:
-        return sum(map(self._predicate(topic), *(column(topic.table, which) for which in _COLUMNS)))
-
-    def _predicate(self, topic: Topic) -> partial[bool]:
-        return partial(_is_stalled, (self.blockers, topic.settings.min_isr, topic.settings.is_strict))
 
 
 def count_stalled(snapshot: ClusterSnapshot) -> int:
@@ -87,14 +84,34 @@ def count_stalled(snapshot: ClusterSnapshot) -> int:
     return 0 if stalls is None else stalls.total()
 
 
-@lru_cache(maxsize=65_536)
-def _is_stalled(context: tuple[_Blockers, int | None, bool], leader: int, replicas: int, isr: int) -> bool:
-    (silent, dead), min_isr, is_strict = context
+def _min_isr_of(topic: Topic) -> tuple[int | None, bool]:
+    return topic.settings.min_isr, topic.settings.is_strict
+
+
+@lru_cache(maxsize=256)  # The visible rows are drawn again every second.
+def _count_in_topic(blockers: _Blockers, topic: Topic) -> int:
+    return _count(blockers, (topic,))
+
+
+def _count(blockers: _Blockers, topics: Sequence[Topic]) -> int:
+    """Count the stalled partitions, classifying only the distinct rows whose ISR may contain a blocker."""
+    tables = defaultdict(list)
+    for topic in topics:
+        tables[_min_isr_of(topic)].append(topic.table)
+    total = 0
+    for min_isr, group in tables.items():
+        columns = [joined_columns(group, which) for which in _COLUMNS]
+        mask = membership_mask(columns[-1].tobytes(), blockers.awaited)
+        rows = Counter(zip(*(compress(values, mask) for values in columns), strict=True))
+        total += sum(count for row, count in rows.items() if _is_stalled(blockers, min_isr, row))
+    return total
+
+
+def _is_stalled(blockers: _Blockers, min_isr: tuple[int | None, bool], row: tuple[int, ...]) -> bool:
+    (awaited, missing), (leader, replicas, isr) = blockers, row
     members = lookup_replicas(isr)
-    if leader < 0 or leader in dead or (silent.isdisjoint(members) and dead.isdisjoint(members)):
+    if leader < 0 or leader in missing or awaited.isdisjoint(members):
         return False
-    remaining = intern_replicas([broker for broker in members if broker not in dead])
-    return (
-        classify_by_numbers(leader, replicas, remaining, min_isr, is_strict)
-        is not PartitionClass.UNDER_MIN_ISR
-    )
+    if not missing.isdisjoint(members):
+        isr = intern_replicas([broker for broker in members if broker not in missing])
+    return classify_by_numbers(leader, replicas, isr, *min_isr) is not PartitionClass.UNDER_MIN_ISR

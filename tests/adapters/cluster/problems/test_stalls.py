@@ -1,0 +1,44 @@
+"""Stalled partitions are counted exactly, without classifying those that no silent broker replicates."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import replace
+from unittest.mock import Mock
+
+import pytest
+
+from ktui.adapters.cluster.partitions import build_table
+from ktui.adapters.cluster.problems import stalls
+from ktui.adapters.cluster.topics import Topic, TopicSettings
+from tests.adapters.timeline.scripted_cluster import START, up
+from tests.tui.builders import kraft, partition
+
+
+def with_broker_1_silent(*topics: Topic) -> stalls.Stalls:
+    brokers = (replace(up(1), silent_since=START), *map(up, range(2, 9)))
+    return stalls.Stalls.from_snapshot(replace(kraft(topics), brokers=brokers))
+
+
+def test_the_counts_match_the_rows() -> None:
+    chance, topics, expected = random.Random(1), [], {}
+    for name, min_isr in (("a", 1), ("b", 2), ("c", 2)):
+        assignments = [chance.sample(range(1, 9), chance.randint(2, 5)) for _ in range(200)]
+        rows = [partition(index, ids, ids[: chance.randint(1, 5)]) for index, ids in enumerate(assignments)]
+        topics.append(Topic(name, None, False, build_table(rows), TopicSettings(min_isr=min_isr)))
+        expected[name] = [1 in row.isr and len(row.isr) >= min_isr for row in rows]
+    found = with_broker_1_silent(*topics)
+    for name, stalled in expected.items():
+        assert [found.includes(name, index) for index in range(200)] == stalled
+        assert found.count_in(name) == sum(stalled)
+    assert found.total() == sum(map(sum, expected.values()))
+
+
+def test_redrawing_a_large_topic_classifies_each_affected_layout_once(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    rows = [partition(index, (1 + index % 7, 8)) for index in range(700)]
+    found = with_broker_1_silent(Topic("large", None, False, build_table(rows)))
+    monkeypatch.setattr(stalls, "_is_stalled", classify := Mock(wraps=stalls._is_stalled))
+    assert [found.count_in("large") for _ in range(3)] == [100] * 3
+    assert classify.call_count == 1
