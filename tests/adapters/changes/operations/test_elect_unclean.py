@@ -4,15 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
 from ktui.adapters.changes.elections import plan_text
 from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, OfflinePartition
+from ktui.adapters.changes.elections.stale_leaders import require_live_leaders
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.elect_unclean import ElectUnclean, forecast_documents
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError
+from ktui.adapters.common.errors import GuardError, NoResponseError, NothingToDoError, RequestError
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
@@ -242,6 +244,13 @@ async def test_a_dead_leader_in_stale_metadata_is_not_a_leader(
     admin.dead = {2}
     with pytest.raises(RequestError, match="needs an active controller"):
         await operator_of().plan(ElectUnclean("orders", (1,)))
+
+
+async def test_a_silent_leader_is_named_without_failing_the_command() -> None:
+    client = AsyncMock()
+    client.on_broker.side_effect = NoResponseError("no response")
+    with pytest.raises(NothingToDoError, match="broker 2 is not responding"):
+        await require_live_leaders(client, "orders", {2})
 
 
 async def test_there_must_be_an_offline_partition_with_a_live_replica(
