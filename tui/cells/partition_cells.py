@@ -227,8 +227,11 @@ def _describe_needed_brokers(partition: Partition, states: BrokerStates, topic: 
         return "no replica left"
     needed = partition.isr or (partition.replicas if len(partition.replicas) == 1 else ())
     known = states.candidates.get(topic, {}).get(partition.index)
+    after_crash: set[int] = set()
     if not needed and known is not None and known.leader_epoch == partition.leader_epoch:
         needed = known.eligible or known.last_known
+        # A broker leaves the ELR when it returns from a crash. Kafka elects the last leader once none is left.
+        after_crash = {*known.eligible, *known.last_known} if known.eligible else set()
     if not needed:
         return "needs an eligible leader"
     text = f"needs broker {needed[0]}" if len(needed) == 1 else f"needs {ids(needed[:-1])} or {needed[-1]}"
@@ -236,6 +239,9 @@ def _describe_needed_brokers(partition: Partition, states: BrokerStates, topic: 
     alive -= states.silent
     if not alive.isdisjoint(needed):
         return f"needs {states.lacks or 'a leader election'}"
+    if len(absent := sorted(after_crash - alive)) > 1:
+        exception = "one that" if set(needed) == set(absent) else f"{' or '.join(map(str, needed))} if it"
+        text = f"needs {ids(absent[:-1])} and {absent[-1]}, or {exception} shut down cleanly"
     stale = [broker for broker in partition.replicas if broker not in needed and broker in alive]
     if not stale:
         return text

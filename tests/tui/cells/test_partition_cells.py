@@ -7,6 +7,7 @@ from typing import Final
 
 import pytest
 
+from ktui.adapters.cluster.elections import LeaderCandidates
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
 from tests.tui.builders import partition
@@ -34,3 +35,22 @@ def test_an_offline_replica_is_not_called_lagging(
 def test_an_offline_replica_is_not_called_up() -> None:
     row = replace(partition(0, (4, 2, 3), (4,), leader=-1), offline=(4, 2))
     assert describe_cause(row, PartitionClass.OFFLINE, STATES) == "needs broker 4; 3 is up but out of sync"
+
+
+@pytest.mark.parametrize(
+    ("eligible", "last_known", "cause"),
+    [
+        ((4, 5), (4,), "needs 4 and 5, or one that shut down cleanly"),
+        ((4,), (5,), "needs 4 and 5, or 4 if it shut down cleanly"),
+        ((4,), (4,), "needs broker 4"),
+        ((), (5,), "needs broker 5"),
+    ],
+)
+def test_one_eligible_leader_is_not_enough_after_a_crash(
+    eligible: tuple[int, ...], last_known: tuple[int, ...], cause: str
+) -> None:
+    row = partition(0, (4, 5), (), leader=-1)
+    states = replace(
+        STATES, candidates={"orders": {0: LeaderCandidates(row.leader_epoch, eligible, last_known)}}
+    )
+    assert describe_cause(row, PartitionClass.OFFLINE, states, "orders") == cause

@@ -32,7 +32,9 @@ def texts(row: Partition, look: PartitionRowContext = LOOK) -> list[str]:
 
 
 def test_a_partition_that_is_well() -> None:
-    assert texts(partition(0, [1, 2, 3])) == ["orders", "0", "1", "1 2 3", "3/3", "2", "5", "?", "?", "ok"]
+    all_up = PartitionRowContext(BrokerStates(frozenset({1, 2, 3})))
+    shown = texts(partition(0, [1, 2, 3]), all_up)
+    assert shown == ["orders", "0", "1", "1 2 3", "3/3", "2", "5", "?", "?", "ok"]
 
 
 def test_replicas_out_of_sync_are_marked_by_whether_their_broker_is_up() -> None:
