@@ -54,12 +54,13 @@ def size_with_unit(value: int | None) -> str:
 def rate(value: float | None) -> str:
     """Format a per-second rate in at most five cells, such as `<0.1`, `3.4` or `12.4k`, or return `?` for None.
 
-    A lower bound takes one more cell, as in `≥104`.
+    A lower bound gives up a decimal where its sign needs the cell, as in `≥12k`.
     """
     if value is None:
         return UNKNOWN
     if isinstance(value, LowerBound):
-        return f"≥{rate(float(value))}"
+        text = rate(float(value)).replace("<0.1", "0")
+        return f"≥{text[:2]}{text[-1]}" if len(text) == len("12.4k") else f"≥{text}"
     if value <= 0:
         return "0"
     if value < 0.05:

@@ -55,7 +55,7 @@ class LastWriteSweep:
 
     def _due_topics(self, now: float) -> Iterator[Topic]:
         """Yield the idle topics that have not been read recently."""
-        rates, known = self._state.rates, self._known
+        rates, known = self._state.rates.with_lower_bounds, self._known
         for topic in self._topics:
             wait_s = REPEAT_S if topic.name in known else RETRY_S
             if now - self._read_at.get(topic.name, -inf) >= wait_s and not rates.per_s(topic.name):

@@ -64,7 +64,7 @@ class LastWriteReader:
         """
         if self._state.player is not None or self._state.monotonic() < self._suspended_until:
             return
-        active = frozenset(name for name in topics if self._state.rates.per_s(name))
+        active = frozenset(name for name in topics if self._state.rates.with_lower_bounds.per_s(name))
         self._idle = frozenset(topics) - active
         if not active.isdisjoint(self._known):
             self._known = {name: at for name, at in self._known.items() if name not in active}

@@ -234,7 +234,7 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         TextRun(look.size_unknown, value=None) if bytes_on_disk is None else size_cell(bytes_on_disk),
         _daily_growth_cell(bytes_in),
         retention_cell,
-        look.written.cell(topic.name, look.rates.rates.per_s(topic.name)),
+        look.written.cell(topic.name, look.rates.rates.with_lower_bounds.per_s(topic.name)),
         look.readers.cell(topic),
     )
     return Row(topic.name, cells, marked=topic.name in look.marks)
@@ -324,7 +324,9 @@ def sort_key(
         "bytes": by_bytes,
         "day": by_bytes,
         "kept": _longest_retention_key,
-        LAST_WRITE_COLUMN: lambda topic: written.newest_first_rank(topic.name, of_now.per_s(topic.name)),
+        LAST_WRITE_COLUMN: lambda topic: written.newest_first_rank(
+            topic.name, of_now.with_lower_bounds.per_s(topic.name)
+        ),
         "readers": consumers.worst_first_rank,
         rates.RATE: lambda topic: _busiest_first_key(topic, of_now),
     }

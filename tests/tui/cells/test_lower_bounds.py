@@ -1,0 +1,24 @@
+"""A partly measured rate stays readable in the cells that show it or depend on it."""
+
+from __future__ import annotations
+
+from ktui.lower_bound import LowerBound
+from ktui.tui.cells.rates import RateRenderer
+from ktui.tui.text.formats import rate
+from ktui.tui.views.topics.rows import TopicRowContext, topic_row
+from ktui.widgets.text.cells import as_line, plain
+from tests.adapters.rates.samples import Cluster, topic
+
+
+def test_a_lower_bound_fits_the_width_of_any_other_rate_and_has_one_sign() -> None:
+    shown = [rate(LowerBound(value)) for value in (0.02, 3.4, 104, 1_500, 12_900, 250_000)]
+    assert shown == ["≥0", "≥3.4", "≥104", "≥1.5k", "≥12k", "≥250k"]
+
+
+def test_a_topic_with_traffic_on_its_measured_partitions_is_being_written_now() -> None:
+    orders = topic("orders", (1, 2))
+    cluster = Cluster(orders)
+    for second in range(5):
+        rates = cluster.tick({"orders": [10 * second, None]})
+    row = topic_row(orders, TopicRowContext({}, rates=RateRenderer(rates)))
+    assert "now" in [plain(as_line(cell)) for cell in row.cells]
