@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.groups.model import GroupPartition, LagStatus, Stall
 from ktui.tui.cells.lag_cells import status_cell
@@ -72,3 +73,12 @@ def test_a_consumer_that_stopped_committing_is_not_catching_up() -> None:
         ).text
 
     assert (status(Stall(40.0, 5.0)), status(Stall(40.0, 60.0))) == ("lagging", "catching up")
+
+
+def test_a_purged_partition_far_below_its_size_limit_is_not_at_risk() -> None:
+    def warns(size: int) -> bool:
+        sizes = DiskSizes(by_topic={"orders": size}, replicas={1: {"orders": {0: size}}, 2: {}})
+        capped = TopicRetention(lambda _: TopicSettings(retention_bytes=1_000), sizes)
+        return any(offset_warnings([part(0, 364, 375, start=364)], capped))
+
+    assert (warns(100), warns(900)) == (False, True)

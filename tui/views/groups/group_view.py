@@ -92,7 +92,7 @@ class GroupView(TabbedView):
     def update_view(self) -> None:
         """Refresh the group's summary and the active tab's table."""
         group, detail = self._group, self._detail
-        retention = retention_lookup(self.state.snapshot.topics)
+        retention = retention_lookup(self.state.snapshot.topics, self.state.snapshot.sizes)
         is_stale = group is not None and self.state.groups.is_stale(group)
         lines = (
             group_rows.summary_lines(group, detail, retention, is_stale=is_stale) if group is not None else ()

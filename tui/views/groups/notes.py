@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from math import inf
 from typing import Final
 
+from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
 from ktui.frozen import frozen
@@ -15,6 +17,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 MAX_LISTED_PARTITIONS: Final = 3
+_NEAR_SIZE: Final = 0.8
 RetentionLookup = Callable[[str], float | None]
 """A function that returns a topic's retention time in seconds, or None if it is unknown or not time-based."""
 
@@ -24,29 +27,35 @@ class TopicRetention:
     """A `RetentionLookup` that also knows which topics have a size limit."""
 
     settings_of: Callable[[str], TopicSettings]
+    sizes: DiskSizes | None = None
 
     def __call__(self, topic: str) -> float | None:
         return retention_seconds(self.settings_of(topic))
 
-    def has_size_limit(self, topic: str) -> bool:
+    def may_be_near_size_limit(self, topic: str, partition: int) -> bool:
+        """Return whether a partition has a size limit, and is not known to be well below it."""
         settings = self.settings_of(topic)
-        return (
-            not settings.is_only_compacted
-            and settings.retention_bytes is not None
-            and settings.retention_bytes >= 0
-        )
+        if settings.is_only_compacted or settings.retention_bytes is None or settings.retention_bytes < 0:
+            return False
+        if self.sizes is None or settings.is_tiered or topic not in self.sizes.by_topic:
+            return True
+        sizes = (self.sizes.of_replica(broker, topic, partition) or 0 for broker in self.sizes.replicas)
+        return max(sizes, default=inf) >= _NEAR_SIZE * settings.retention_bytes
 
 
-def retention_lookup(topics: TopicMap) -> RetentionLookup:
+def retention_lookup(topics: TopicMap, sizes: DiskSizes | None = None) -> RetentionLookup:
     """Return a function that looks up a topic's retention in the configs of `topics`."""
     return TopicRetention(
-        lambda name: UNKNOWN_SETTINGS if (topic := topics.get(name)) is None else topic.settings
+        lambda name: UNKNOWN_SETTINGS if (topic := topics.get(name)) is None else topic.settings, sizes
     )
 
 
 def _is_at_risk(part: GroupPartition, retention: RetentionLookup) -> bool:
-    has_size_limit = isinstance(retention, TopicRetention) and retention.has_size_limit(part.topic)
-    return part.may_lose(retention(part.topic)) or (has_size_limit and part.is_near_log_start)
+    return part.may_lose(retention(part.topic)) or (
+        part.is_near_log_start
+        and isinstance(retention, TopicRetention)
+        and retention.may_be_near_size_limit(part.topic, part.index)
+    )
 
 
 def retention_seconds(settings: TopicSettings) -> float | None:

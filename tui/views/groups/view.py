@@ -125,7 +125,10 @@ class GroupListView(DetailedTableView):
         glyphs = self.state.glyphs
         keymap = settings.keymap if self.state.player is None else None
         options = GroupDetailOptions(
-            self.state.times, retention_lookup(self.state.snapshot.topics), keymap, glyphs
+            self.state.times,
+            retention_lookup(self.state.snapshot.topics, self.state.snapshot.sizes),
+            keymap,
+            glyphs,
         )
         return group_lines(detail, options, self.size.width, self.detail_height)
 
