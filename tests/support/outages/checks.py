@@ -66,11 +66,14 @@ def _working_count(truth: ClusterTruth, screen: str) -> Iterator[str]:
 
 def _blame(truth: ClusterTruth, screen: str) -> Iterator[str]:
     """Check that no running node is named as a cause or in a next step."""
-    named = re.findall(r"(?:needs|start|check) (?:broker|controller) (\d+)", screen)
+    ids = r"(\d+(?:(?:, ?| and | or )\d+)*)"
+    named = re.findall(rf"(?:needs|(?:needs|start|check|then) (?:broker|controller)s?) {ids}", screen)
     named += re.findall(
-        r"(?:[Bb]roker|controller) (\d+) is (?:missing|not responding|fenced|lagging)", screen
+        r"(?:[Bb]roker|controller) (\d+) is (?:missing|not responding|fenced|lagging|down)", screen
     )
-    if blamed := set(map(int, named)) & truth.running([*truth.brokers, *truth.voters]):
+    if blamed := set(map(int, re.findall(r"\d+", " ".join(named)))) & truth.running(
+        [*truth.brokers, *truth.voters]
+    ):
         yield f"running nodes are blamed: {blamed}"
 
 
@@ -79,7 +82,7 @@ def throughput(truth: ClusterTruth, screen: str) -> Iterator[str]:
     written = sum(writer.rate() for writer in truth.writers)
     shown = re.search(r"(≥ ?)?([\d.]+) msg/s", screen.partition("\n")[0])
     if shown is None:
-        if written or not truth.faults:
+        if written or truth.running(truth.brokers) == {node.id for node in truth.brokers}:
             yield f"throughput is unknown, really {written}"
     elif abs(float(shown[2]) - written) > RATE_TOLERANCE * written or (shown[1] and not truth.faults):
         yield f"throughput: shown {shown[0]}, really {written}"

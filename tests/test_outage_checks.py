@@ -1,0 +1,60 @@
+"""The checks of the random-fault test reject wrong screens. A check that matches nothing would always pass."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import pytest
+
+from ktui.adapters.sandbox.spec import FaultAction, Role
+from tests.support.outages import checks
+from tests.support.outages.truth import ClusterTruth
+
+
+@pytest.fixture
+def truth() -> ClusterTruth:
+    """Return three combined nodes, of which 2 is dead, and one partition that receives 100 msg/s."""
+    nodes = [
+        SimpleNamespace(id=n, name=f"broker-{n}", role=Role.BROKER, controller_port=n) for n in (1, 2, 3)
+    ]
+    truth = ClusterTruth(Mock(status=lambda: SimpleNamespace(nodes=nodes, data_dir=Path())))
+    truth.inject(FaultAction.KILL, "broker-2")
+    truth.writers = [SimpleNamespace(name="usual-0", rate=lambda: 100, accepts_writes=lambda _: True)]
+    truth.leaders = {"usual-0": 1}
+    return truth
+
+
+@pytest.mark.parametrize(
+    "advice",
+    [
+        "start broker 3",
+        "start brokers 2 and 3",
+        "start broker 2, then broker 3",
+        "start controller 2 or 3",
+        "needs 2 or 3",
+        "controller 3 is down",
+    ],
+)
+def test_naming_a_running_node_is_a_mismatch(truth: ClusterTruth, advice: str) -> None:
+    screen = f"broker 2 is missing\n{advice}"
+    assert list(checks.problems(truth, screen)) == ["running nodes are blamed: {3}"]
+    assert not list(checks.problems(truth, screen.replace("3", "2")))
+
+
+@pytest.mark.parametrize(
+    ("check", "right", "wrong"),
+    [
+        (checks.throughput, "≥ 95 msg/s", "≥ 80 msg/s"),
+        (checks.throughput, "110 msg/s", "? msg/s"),
+        (checks.title_bar, "2/3 brokers", "3/3 brokers"),
+        (checks.title_bar, "2/3 brokers", "● OK 2/3 brokers"),
+        (checks.partitions, "usual 0 1 1 2✕ 3 2/3 at min ISR", "usual 0 1 1 2 3 2/3 at min ISR"),
+        (checks.partitions, "usual 0 1 1 2✕ 3 2/3 at min ISR", "usual 0 1 1 2✕ 3 2/3 under min ISR"),
+        (checks.events, "controller moved", "quorum  lost"),
+    ],
+)
+def test_a_wrong_screen_is_a_mismatch(truth: ClusterTruth, check, right: str, wrong: str) -> None:
+    assert not list(check(truth, right))
+    assert list(check(truth, wrong))
