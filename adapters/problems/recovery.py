@@ -6,18 +6,25 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, TypeAlias
 
-from ktui.adapters.problems.model import CONTROL_PLANE_KINDS, Problem, ProblemKind, SuggestedAction
+from ktui.adapters.problems.model import (
+    CONTROL_PLANE_KINDS,
+    Problem,
+    ProblemKind,
+    ProblemSubject,
+    SuggestedAction,
+)
 
 RecoveryStep: TypeAlias = tuple[Problem, ...]
 """Problems of one kind that can be fixed in any order."""
 
 _ACTIONS: Final = (SuggestedAction.START, SuggestedAction.CHECK_BROKER)
+_DOWN_KINDS: Final = (ProblemKind.BROKER_FENCED, ProblemKind.BROKER_MISSING)
 _BROKER_KINDS: Final = (ProblemKind.BROKER_NOT_RESPONDING, ProblemKind.BROKER_MISSING)
 
 
 def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
     """Return the steps that bring all nodes back: ZooKeeper or the quorum, the brokers, then spare controllers."""
-    listed = [problem for problem in problems if problem.affects_health]
+    listed = _active_and_required(list(problems))
     if any(problem.next is SuggestedAction.AUTHENTICATE for problem in listed):
         return []  # the other problems may be out of date
 
@@ -25,6 +32,10 @@ def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
         return [each for kind in kinds for each in listed if each.kind is kind and each.next in _ACTIONS]
 
     brokers = of(*_BROKER_KINDS)
+    awaited = {broker for problem in brokers for broker in problem.start_first or ()}
+    brokers += [
+        each for each in listed if each.kind is ProblemKind.BROKER_FENCED and each.about.broker in awaited
+    ]
     broker_ids = {problem.about.broker for problem in brokers}
     steps: list[RecoveryStep] = []
     voters: set[int] = set()
@@ -41,6 +52,21 @@ def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
     steps += _broker_steps([problem for problem in brokers if problem.about.broker not in voters])
     spare = (each for each in of(ProblemKind.CONTROLLER_MISSING) if each.about.controller not in broker_ids)
     return steps + [(each,) for each in spare if each.explained_by is None]
+
+
+def _active_and_required(problems: Sequence[Problem]) -> list[Problem]:
+    """Return the problems that affect health, and those that must be fixed first even if snoozed or ignored."""
+    listed = [problem for problem in problems if problem.affects_health]
+    blockers = {problem.blocked_by for problem in listed}
+    listed += [problem for problem in problems if problem.kind in blockers and not problem.affects_health]
+    down = {problem.about.broker: problem for problem in problems if problem.kind in _DOWN_KINDS}
+    included = {broker for broker, problem in down.items() if problem.affects_health}
+    for problem in listed:  # This also visits the appended brokers, which may wait for others.
+        for broker in set(problem.start_first or ()) - included:
+            included.add(broker)
+            ignored = replace(problem, about=ProblemSubject(broker=broker), start_first=None)
+            listed.append(down.get(broker, ignored))
+    return listed
 
 
 def _broker_steps(pending: Sequence[Problem]) -> Iterator[RecoveryStep]:

@@ -67,7 +67,9 @@ def test_two_of_three_brokers_are_cut_off(watcher: Watcher, doors: dict[int, psu
         doors[broker].send_signal(signal.SIGSTOP)
     watcher.wait_for("two of three brokers are cut off", lambda view: cut <= {*view.not_known})
     assert health_verdict(watcher.live.snapshot, watcher.view).tone is not Tone.GOOD
-    watcher.comes_late(not_known=cut)
+    silent = ("amber broker-not-responding:2", "amber broker-not-responding:3")
+    watcher.wait("both are not responding", *silent)
+    watcher.comes_late(*silent, not_known=cut)
     assert cut <= {*watcher.told()["not_known"]}
     for broker in (2, 3):
         doors[broker].send_signal(signal.SIGCONT)

@@ -184,6 +184,7 @@ def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                 SuggestedAction.CHECK_BROKER,
                 "still registered, but hung, stopped or cut off from this machine",
                 (CLUSTER_UNREACHABLE_KEY,),
+                is_at_least=True,  # The broker may have hung long before ktui's first request.
             )
 
 

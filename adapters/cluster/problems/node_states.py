@@ -75,6 +75,8 @@ def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:
     if snapshot.quorum is not None and voter.id == snapshot.quorum.leader_id:
         return NodeHealth(NodeCondition.LEADER)
     replication = _replication_health(snapshot, voter)
+    if replication.condition is NodeCondition.CAUGHT_UP:
+        return replication  # A combined node votes long before its broker has recovered its logs.
     probe = next((probe for probe in snapshot.controllers if probe.id == voter.id), None)
     is_lagging = replication.condition is NodeCondition.LAGGING
     if is_lagging and probe is not None and probe.answers is False and _reaches_any(snapshot.controllers):

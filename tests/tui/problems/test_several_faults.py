@@ -26,8 +26,10 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, replicas_cell
+from ktui.tui.cli.cluster.status_all import _broker_counts
 from ktui.tui.cli.cluster.status_check import health_exit_code
 from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.problems.descriptions import shell_step
@@ -175,6 +177,7 @@ def test_a_silent_broker_is_a_warning_on_every_screen_and_changes_no_exit_code()
     assert sum("not responding" in line for line in status_lines(snapshot, limit=None)) == 1
     assert (health(snapshot, "led-by-3"), health(snapshot, "unaffected")) == ("not responding", "ok")
     assert problems(snapshot).worst.key == "broker-not-responding:3"
+    assert problems(snapshot).worst.is_at_least
     assert not problems(snapshot).has_red
     assert health_exit_code(snapshot) == 0
 
@@ -223,3 +226,44 @@ def test_the_controllers_come_first_when_every_node_is_down(voters: tuple[int, .
     found = problems(snapshot)
     (problem,) = found.counted_problems
     assert text(next_step_line(problem, snapshot, str, 120, found.problems)).startswith(f"Next: {steps}")
+
+
+@pytest.mark.parametrize("is_ignored", [False, True], ids=["snoozed", "ignored"])
+def test_a_stale_broker_never_comes_first_because_the_newer_one_is_muted(is_ignored: bool) -> None:
+    snapshot = cluster(1).reducer.snapshot
+    stale, newer = (problems(snapshot).by_key[f"broker-missing:{broker}"] for broker in (2, 3))
+    among = [stale] if is_ignored else [stale, replace(newer, is_put_off=True)]
+    assert text(next_step_line(stale, snapshot, str, 120, among)) == "Next: start broker 3, then broker 2"
+
+
+def test_a_snoozed_zookeeper_outage_still_comes_before_the_brokers() -> None:
+    snapshot = without_zookeeper(1, 2)
+    zookeeper, broker = problems(snapshot).counted_problems
+    among = [broker, replace(zookeeper, is_put_off=True)]
+    assert "start ZooKeeper, then broker 3" in text(next_step_line(broker, snapshot, str, 120, among))
+
+
+def test_a_silent_follower_does_not_hide_that_a_partition_is_offline() -> None:
+    snapshot = cluster(replace(up(1), silent_since=START), 2).reducer.snapshot
+    assert (health(snapshot, "led-by-3"), health(snapshot, "follows-3")) == ("offline", "not responding")
+
+
+def test_the_status_of_all_profiles_does_not_count_a_silent_broker_as_up() -> None:
+    snapshot = cluster(1, 2, replace(up(3), silent_since=START)).reducer.snapshot
+    assert _broker_counts(snapshot) == {"up": 2, "known": 3}
+
+
+@pytest.mark.parametrize(("behind_s", "state"), [(0.1, "caught up"), (60, "down")])
+def test_a_combined_node_votes_while_its_broker_is_still_starting(behind_s: float, state: str) -> None:
+    snapshot = builders.kraft([], quorum=builders.quorum(behind_s=behind_s))
+    snapshot = replace(snapshot, brokers=(replace(up(102), state=BrokerState.MISSING),))
+    assert f"102 {state}" in text(broker_rows.controllers_line(snapshot))
+
+
+def test_a_stale_broker_waits_for_a_fenced_one_with_newer_data() -> None:
+    snapshot = cluster(1).reducer.snapshot
+    stale, newer = (problems(snapshot).by_key[f"broker-missing:{broker}"] for broker in (2, 3))
+    among = [stale, replace(newer, kind=ProblemKind.BROKER_FENCED, next=SuggestedAction.LOOK)]
+    assert (
+        text(next_step_line(stale, snapshot, str, 120, among)) == "Next: check broker 3, then start broker 2"
+    )

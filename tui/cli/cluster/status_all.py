@@ -16,7 +16,8 @@ from typing import Any, Final, NoReturn
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, ConfigError, PromptRequiredError
 from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FILES, raise_open_file_limit
@@ -262,7 +263,7 @@ def _overall_exit_code(clusters: Sequence[ProfileStatus], *, is_strict: bool) ->
 def _broker_counts(snapshot: ClusterSnapshot) -> dict[str, int]:
     """Return the number of brokers that are up and the number that are known."""
     return {
-        "up": sum(broker.state is BrokerState.UP for broker in snapshot.brokers),
+        "up": count_brokers_up(snapshot),
         "known": len(snapshot.brokers),
     }
 
