@@ -44,6 +44,8 @@ _SCHEMA_KEY: Final = re.compile(_LENGTH + _LATER_SCHEMA_KEY.pattern, re.DOTALL)
 _WITHOUT_KEY: Final = re.compile(_LENGTH + _BEFORE_KEY + rb"[\x00\x01]")
 """The pattern for a batch's first record if its key is null or empty."""
 _UP_TO_KEY: Final = re.compile(_LENGTH + _BEFORE_KEY)
+_ORDINARY_KEY: Final = re.compile(_UP_TO_KEY.pattern + rb"[\x02-\x7f][^\x00]")
+"""The pattern for a short key that does not start with a zero byte. It spares most batches two failing matches."""
 _ID_START: Final = re.compile(rb"\0\0")
 """The first bytes of a schema-encoded key, as long as the registry has fewer than 16 million schemas."""
 _MAX_BYTES_BEFORE_ID: Final = 23
@@ -183,9 +185,10 @@ def has_schema_keys(data: bytes, batch: RecordBatch, body: bytes | None) -> bool
     content, start, end = (
         (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
     )
-    if _SCHEMA_KEY.match(content, start) is not None:
+    is_unusual = _ORDINARY_KEY.match(content, start) is None
+    if is_unusual and _SCHEMA_KEY.match(content, start) is not None:
         return True
-    if keyless := _WITHOUT_KEY.match(content, start):
+    if is_unusual and (keyless := _WITHOUT_KEY.match(content, start)):
         return (
             _has_later_schema_key(content, keyless.end(), end)
             or content.rfind(SCHEMA_HEADER, start, end) >= 0
