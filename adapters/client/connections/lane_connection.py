@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 from collections.abc import AsyncIterator, Iterator, Mapping
 from contextlib import asynccontextmanager, contextmanager, nullcontext
 from dataclasses import dataclass
@@ -31,6 +32,8 @@ from ktui.adapters.common.errors import (
 from ktui.frozen import frozen
 
 __all__ = ["LaneConnection", "LaneRequest", "LaneTraffic", "OpenConnection"]
+
+log = logging.getLogger(__name__)
 
 _QUICK_LANES: Final = frozenset({Lane.READ, Lane.OFFSETS})
 """The lanes that a node serves from memory, so that they measure its round-trip time and its silence."""
@@ -157,6 +160,7 @@ class LaneConnection:
                     call, request, timeout_s, may_resend=not self._lane.carries_changes
                 )
             except _StaleConnectionError:
+                log.debug("%s closed the connection, so the read is sent again", self._address)
                 return await self._take_turn(call, request, timeout_s, may_resend=False)
 
     def close(self) -> list[Connection]:
