@@ -7,7 +7,7 @@ configs that need no warning.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from decimal import Decimal
 from typing import Final, NamedTuple
 
@@ -209,8 +209,22 @@ def config_warnings(
         if risk is None or (risk.policy and policy is not None and risk.policy not in policy.lower()):
             continue
         if risk.applies(current.get(key), new):
-            warnings.append(ConfigWarning(key, _retention_text(key, new) or risk.text, risk.removes_records))
+            text = _retention_text(key, new) or risk.text
+            if key == _POLICY:
+                text = " ".join((*_activated_limits(current, changes), text))
+            warnings.append(ConfigWarning(key, text, risk.removes_records))
     return warnings
+
+
+def _activated_limits(current: Mapping[str, str | None], changes: Mapping[str, str | None]) -> Iterator[str]:
+    """Describe the retention limits that have had no effect so far, and that a new cleanup policy enforces."""
+    old, new = current.get(_POLICY), changes[_POLICY]
+    if old is None or "delete" in old.lower() or (new is not None and "delete" not in new.lower()):
+        return
+    condition = " if the inherited policy includes delete" if new is None else ""
+    for key in ("retention.ms", "retention.bytes"):
+        if text := _retention_text(key, changes.get(key, current.get(key))):
+            yield f"{key} takes effect{condition}: {text}"
 
 
 def _find_risk(key: str) -> _Risk | None:

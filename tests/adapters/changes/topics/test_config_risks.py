@@ -10,6 +10,7 @@ from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import build_config_change
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.changes.topics.config_risks import config_warnings
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.common.errors import GuardError
 from ktui.tui.cli.changes import run_change
@@ -114,3 +115,23 @@ async def test_an_undo_says_whether_it_can_delete_records(
     LittleCluster(admin, topics={"orders": {key: old}, "others": {key: new}})
     plan = await operator_of().plan(build_config_change([*map(ConfigOwner.topic, topics)], {key: new}))
     assert ("delete records" in plan.undo) == deletes
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "others", "limits"),
+    [
+        ("compact", "compact,delete", {}, {"7d", "5,000"}),
+        ("compact", None, {}, {"7d", "5,000"}),
+        ("compact", "delete", {"retention.ms": "-1"}, {"5,000"}),
+        ("compact", "delete", {"retention.ms": "2592000000"}, {"30d", "5,000"}),
+        ("delete", "compact,delete", {}, set()),
+        ("", "compact", {}, set()),
+    ],
+)
+def test_a_new_cleanup_policy_names_the_limits_that_it_activates(
+    old: str, new: str | None, others: dict[str, str], limits: set[str]
+) -> None:
+    current = {"cleanup.policy": old, "retention.ms": "604800000", "retention.bytes": "5000"}
+    (warning,) = config_warnings(current, {"cleanup.policy": new, **others})
+    assert {"7d", "30d", "5,000"} & set(warning.text.split()) == limits
+    assert ("inherited" in warning.text) == (new is None)
