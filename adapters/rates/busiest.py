@@ -38,7 +38,7 @@ def busiest_topics(rates: RatesSnapshot, count: int) -> Generator[None, None, tu
         means.extend(_chunk_means(recent, start))
         yield
     ranked = (
-        (unpack_rate(means[slot], partial=True) or 0.0, name)
+        (unpack_rate(means[slot]) or 0.0, name)
         for name, slot in rates.topics.slots.items()
         if slot < len(means)
     )
@@ -58,7 +58,7 @@ def unmeasured_topics(rates: RatesSnapshot, count: int) -> Generator[None, None,
     frames = (*tens[::_SAMPLE_STRIDE], *seconds[::_SAMPLE_STRIDE])
     found = []
     for number, (name, slot) in enumerate(rates.topics.slots.items(), 1):
-        if rates.topics.current_rate(name) is None and not rates.topics.current_rate(name, partial=True):
+        if rates.topics.current_rate(name) is None and not rates.topics.measured_rate(name):
             complete = [rate for frame in frames if (rate := frame.value(slot)) is not None]
             if any(complete):
                 found.append((sum(complete) / len(complete), name))
@@ -78,4 +78,4 @@ def _chunk_means(frames: Sequence[RateFrame], start: int) -> Iterator[float]:
 def _slot_mean(frames: Sequence[RateFrame], slot: int) -> float | None:
     """Return the mean of one slot across `frames`, or None if it has no known value."""
     values = [frame.values[slot] for frame in frames if slot < len(frame.values)]
-    return unpack_rate(packed_mean(values), partial=True)
+    return unpack_rate(packed_mean(values))

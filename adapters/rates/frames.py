@@ -30,11 +30,11 @@ def pack_lower_bound(rate: float) -> float:
     return -1.0 - rate
 
 
-def unpack_rate(stored: float, *, partial: bool) -> float | None:
-    """Return the rate that a stored number stands for, or None if it is unknown or an unwanted lower bound."""
+def unpack_rate(stored: float) -> float | None:
+    """Return the rate that a stored number stands for, or None if it is unknown."""
     if stored >= 0:
         return stored
-    return LowerBound(-1.0 - stored) if partial and stored < 0 else None
+    return LowerBound(-1.0 - stored) if stored < 0 else None
 
 
 def packed_mean(stored: Sequence[float], min_known: float = 1) -> float:
@@ -64,12 +64,13 @@ class RateFrame(NamedTuple):
     values: array[float]
     """The rates, indexed by slot. The array does not include slots that were allocated later."""
 
-    def value(self, slot: int, *, partial: bool = False) -> float | None:
-        """Return the rate in a slot, or None if it was unknown at that time. `partial` accepts a lower bound."""
-        if slot >= len(self.values):
-            return None
-        value = self.values[slot]
-        return value if value >= 0 else unpack_rate(value, partial=partial)
+    def value(self, slot: int) -> float | None:
+        """Return the rate in a slot, or None if it was not fully known at that time."""
+        return value if slot < len(self.values) and (value := self.values[slot]) >= 0 else None
+
+    def measured(self, slot: int) -> float | None:
+        """Return the rate in a slot, which may be a lower bound, or None if nothing was measured."""
+        return unpack_rate(self.values[slot]) if slot < len(self.values) else None
 
 
 @frozen

@@ -9,6 +9,7 @@ from typing import Final, Generic, NamedTuple, TypeVar
 
 from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, Steps, unpack_rate
 from ktui.aliases import method_aliases
+from ktui.lower_bound import LowerBound
 
 K = TypeVar("K")
 NO_VALUE: Final = nan
@@ -25,11 +26,15 @@ class SeriesSnapshot(NamedTuple, Generic[K]):
     tiers: tuple[tuple[RateFrame, ...], ...]
     shown: array[float]
 
-    def current_rate(self, key: K, *, partial: bool = False) -> float | None:
-        """Return the smoothed rate that is displayed for a key, or None if it is unknown."""
+    def current_rate(self, key: K) -> float | None:
+        """Return the smoothed rate that is displayed for a key, or None if it is not fully known."""
+        rate = self.measured_rate(key)
+        return None if isinstance(rate, LowerBound) else rate
+
+    def measured_rate(self, key: K) -> float | None:
+        """Return the smoothed rate of a key, which may be a lower bound, or None if nothing was measured."""
         slot = self.slots.get(key)
-        value = self.shown[slot] if slot is not None and slot < len(self.shown) else NO_VALUE
-        return unpack_rate(value, partial=partial)
+        return unpack_rate(self.shown[slot]) if slot is not None and slot < len(self.shown) else None
 
 
 @method_aliases(picture="snapshot", rest="set_default")

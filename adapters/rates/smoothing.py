@@ -32,12 +32,12 @@ class SmoothedRate:
         """Return the average as a frame stores it, or None if it is unknown."""
         return pack_lower_bound(self.value) if self._is_partial and self.value is not None else self.value
 
-    def add(self, rate: float, seconds: float, *, is_partial: bool = False) -> float:
-        """Add the mean rate over the last `seconds`, and return the updated average.
+    def add(self, rate: float, seconds: float) -> float:
+        """Add the mean rate over the last `seconds`, and return the updated average."""
+        return self._add(rate, seconds, is_partial=False)
 
-        Complete rates and lower bounds are never averaged together.
-        """
-        if is_partial != self._is_partial:
+    def _add(self, rate: float, seconds: float, *, is_partial: bool) -> float:
+        if is_partial != self._is_partial:  # Complete rates and lower bounds are never averaged together.
             self.reset()
             self._is_partial = is_partial
         mean = self.value
@@ -60,7 +60,7 @@ class SmoothedRate:
     def add_lower_bound(self, rate: float, seconds: float) -> None:
         """Add the rate of the measured part, or become unknown if that is NaN."""
         if rate == rate:
-            self.add(rate, seconds, is_partial=True)
+            self._add(rate, seconds, is_partial=True)
         else:
             self.reset()
 

@@ -102,9 +102,9 @@ class RatesSnapshot:
         if isinstance(key, tuple):
             return self._partition_rate(*key)
         if isinstance(key, str):
-            rate = self.topics.current_rate(key, partial=self._has_lower_bounds)
+            rate = self.topics.measured_rate(key) if self._has_lower_bounds else self.topics.current_rate(key)
             return 0.0 if rate is None and key in self.quiet else rate
-        return self.totals.current_rate(key, partial=self._has_lower_bounds)
+        return self.totals.measured_rate(key) if self._has_lower_bounds else self.totals.current_rate(key)
 
     def spark(self, key: RateKey, width: int) -> tuple[float | None, ...]:
         """Return the latest `width` rates for a sparkline, oldest first, padded with None on the left."""
@@ -194,7 +194,7 @@ class RatesSnapshot:
         """Yield (rate, name) for each topic whose rate is above zero."""
         shown = self.topics.shown
         for name, slot in self.topics.slots.items():
-            if slot < len(shown) and shown[slot] and (rate := unpack_rate(shown[slot], partial=True)):
+            if slot < len(shown) and shown[slot] and (rate := unpack_rate(shown[slot])):
                 yield float(rate), name
 
     def _points(self, key: RateKey, tier: int, count: int) -> list[RatePoint]:
@@ -219,7 +219,7 @@ class RatesSnapshot:
         else:
             slot = self.totals.slots.get(key)
         if slot is not None:
-            return [frame.value(slot, partial=self._has_lower_bounds) for frame in frames]
+            return [frame.measured(slot) if self._has_lower_bounds else frame.value(slot) for frame in frames]
         since = self.quiet.get(key, inf) if isinstance(key, str) else inf
         if frames and since < frames[0].clock:
             return (0.0,) * len(frames)
