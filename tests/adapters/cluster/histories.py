@@ -92,10 +92,11 @@ def _event(rng: random.Random, now: float) -> ClusterEvent:
 def picture(snapshot: ClusterSnapshot) -> dict[str, Any]:
     """All that is in a snapshot, with replica sets as values."""
     fields = {f.name: getattr(snapshot, f.name) for f in dataclasses.fields(snapshot)}
-    fields["topics"] = [
-        (t.name, t.id, t.is_internal, tuple(partitions(t.table)), t.settings, t.moving, t.is_deleting)
-        for t in snapshot.topics
-    ]
+    for name in ("topics", "reported_topics"):
+        fields[name] = [
+            (t.name, t.id, t.is_internal, tuple(partitions(t.table)), t.settings, t.moving, t.is_deleting)
+            for t in getattr(snapshot, name) or snapshot.topics
+        ]
     fields["sizes"] = (snapshot.sizes.by_topic, snapshot.sizes.directories)
     fields["problem_since"] = dict(snapshot.problem_since)
     return fields

@@ -19,6 +19,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -38,7 +39,18 @@ class FakeConnection:
     link: Link
     versions: Mapping[int, VersionRange]
     is_open: bool = True
-    renew_at: None = None
+    address = Address("127.0.0.1", 1)
+    responded_at = muted_until = round_trip_s = 0.0
+
+    def expires_soon(self, setup_s: float) -> bool:
+        return False
+
+    def heard_at(self) -> float:
+        return self.responded_at
+
+    @property
+    def is_usable(self) -> bool:
+        return self.is_open
 
     async def exchange(self, request: RawRequest) -> bytes:
         return await self.link.request(request.api_key, request.version, request.body, is_flexible=False)

@@ -85,7 +85,8 @@ async def test_a_drain_is_planned_by_count_without_describe_on_cluster(little: L
     for api in (ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_PARTITION_REASSIGNMENTS):
         little.admin.link.answer(api, lambda request: {"error_code": ErrorCode.CLUSTER_AUTHORIZATION_FAILED})
     plan = await ReassignmentRequest(from_broker=2).plan(little.admin, ORDERS, 5)
-    assert [move.after for move in plan.moves] == [(1, 3), (1, 3)]
+    # Broker 1 led both partitions, so the new replica takes over one.
+    assert [move.after for move in plan.moves] == [(3, 1), (1, 3)]
     assert "Cannot read the sizes on brokers 1, 2 and 3: this requires Describe on Cluster." in plan.notes
 
 
