@@ -7,7 +7,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui.adapters.changes.optional_reads import best_effort
+from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, best_effort
 from ktui.adapters.dead_letters.differences import differing_parts
 from ktui.adapters.dead_letters.letter import DeadLetter
 from ktui.adapters.dead_letters.originals import OriginalFetcher
@@ -34,17 +34,27 @@ class Comparison:
     skipped: int = 0
     """The number of dead letters that were not compared because the time budget ran out."""
     spent_s: float = 0.0
+    _unreadable: set[tuple[str | None, int | None]] = field(default_factory=set, init=False, repr=False)
+    """The partitions whose read timed out, which are not tried again."""
 
     async def add(self, letter: DeadLetter, originals: OriginalFetcher) -> None:
         """Compare a dead letter with its original and update the counts, if its headers locate an original."""
         if letter.origin is None or None in letter.origin:
+            return
+        if letter.origin[:2] in self._unreadable:
+            self.unavailable += 1
             return
         if self.spent_s >= BUDGET_S:
             self.skipped += 1
             return
         started = time.monotonic()
         original = await best_effort(originals.fetch(letter))
-        self.spent_s += time.monotonic() - started
+        elapsed_s = time.monotonic() - started
+        if original is UNKNOWN and elapsed_s >= BEST_EFFORT_TIMEOUT_S:
+            # With a long `--timeout`, one dead leader would use up the budget of all other partitions.
+            self._unreadable.add(letter.origin[:2])
+            elapsed_s = BEST_EFFORT_TIMEOUT_S
+        self.spent_s += elapsed_s
         if not isinstance(original, Record):
             self.unavailable += 1
         elif parts := differing_parts(letter, original):
