@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import field, replace
 from functools import partial
 from typing import Final
 
@@ -55,6 +56,8 @@ class ReadingGroup:
     """The lag on the topic, or None if it is unknown, nothing is committed, or an offset is beyond the end."""
     commit_age_s: float | Unknown | None = None
     """The age of a recent commit that no member made, or None if there is none. See `with_recent_commits`."""
+    offsets: Mapping[int, int] = field(default_factory=dict, compare=False)
+    """The committed offset of each partition."""
 
     @property
     def is_active(self) -> bool:
@@ -114,10 +117,38 @@ async def with_recent_commits(
 
 async def read_consumer_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
     """Return the warnings about a topic's consumers before its records are deleted."""
-    within_s = max(BEST_EFFORT_TIMEOUT_S, _TIMEOUT_SHARE * context.target.timeout_s)
-    found = await best_effort(consuming_groups_before_deletion(context.admin, topic), within_s=within_s)
+    found = await _try_find_groups(context, topic)
     readers = None if found is UNKNOWN else await with_recent_commits(context.admin, topic.name, found)
     return tuple(consumer_warnings(readers))
+
+
+async def read_unread_warnings(
+    context: PlanContext, topic: TopicDescription, deleted: Mapping[int, range]
+) -> tuple[str, ...]:
+    """Name the groups that have yet to read some of the `deleted` offsets, those that lose the most first."""
+    readers = await _try_find_groups(context, topic)
+    if readers is UNKNOWN:
+        return tuple(consumer_warnings(None))
+    unread = Counter({reader.group: _count_unread(reader, deleted) for reader in readers})
+    groups = [
+        f"{name} (up to {format_count(count, 'record')})" for name, count in unread.most_common() if count
+    ]
+    return (f"Groups that will lose unread records: {_first_groups(groups)}.",) if groups else ()
+
+
+def _count_unread(reader: ReadingGroup, deleted: Mapping[int, range]) -> int:
+    return sum(
+        max(0, offsets.stop - max(offsets.start, reader.offsets[index]))
+        for index, offsets in deleted.items()
+        if index in reader.offsets
+    )
+
+
+async def _try_find_groups(
+    context: PlanContext, topic: TopicDescription
+) -> tuple[ReadingGroup, ...] | Unknown:
+    within_s = max(BEST_EFFORT_TIMEOUT_S, _TIMEOUT_SHARE * context.target.timeout_s)
+    return await best_effort(consuming_groups_before_deletion(context.admin, topic), within_s=within_s)
 
 
 def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
@@ -178,7 +209,8 @@ def _summarize_group(
         for index, committed in offsets.items()
         if is_known
     )
-    return ReadingGroup(name, reading, sum(lags) if is_known else None)
+    positions = {index: committed.offset for index, committed in offsets.items()}
+    return ReadingGroup(name, reading, sum(lags) if is_known else None, offsets=positions)
 
 
 def _is_assigned_to(member: Member, topic: TopicDescription) -> bool:

@@ -18,6 +18,7 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.groups.partition_reads import require_timestamps
+from ktui.adapters.changes.groups.readers import read_unread_warnings
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
@@ -173,6 +174,8 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             limit = change.time_text or f"offset {change.offset}"
             text = f"{change.topic} was not changed: it has no records before {limit}."
             raise NothingToDoError(text)
+        deleted = {index: range(bounds[index][0], cutoff) for index, cutoff in before.items()}
+        unread = await read_unread_warnings(context, topic, deleted)
         return PlanDraft(
             replace(change, before=before, topic_id=topic.id),
             request=f"DeleteRecords: {change.topic}, {format_count(deleted_count, 'offset')} in "
@@ -180,7 +183,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             undo="not possible. Deleted records cannot be recovered.",
             receiver="the leader of each partition",
             facts=tuple(_plan_lines(bounds)),
-            warnings=(*remote_metadata_warnings(topic.name), *_plan_warnings(change, bounds)),
+            warnings=(*remote_metadata_warnings(topic.name), *_plan_warnings(change, bounds), *unread),
             impact=TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
         )
