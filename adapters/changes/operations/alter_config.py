@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from decimal import Decimal
@@ -36,7 +37,9 @@ from ktui.adapters.changes.topics.configs import (
     normalize_config_value,
     read_configs,
 )
+from ktui.adapters.changes.topics.inherited import BUILT_IN_DEFAULTS, read_inherited
 from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
+from ktui.adapters.changes.topics.warnings import min_isr_warning
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -44,14 +47,12 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
+from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.frozen import frozen
 
-_BUILT_IN_DEFAULTS = dict.fromkeys(
-    (REMOTE_STORAGE, "remote.log.delete.on.disable", "remote.log.copy.disable"), "false"
-)
-"""The values that these topic configs revert to, because they inherit from no broker config."""
+_MIN_ISR = "min.insync.replicas"
 UNDO_CAUTION = "this can permanently delete records: "
 """The prefix of undo instructions that, for example, shorten the retention again."""
 _NormalizedValue = tuple[str | Decimal, ...] | None
@@ -176,17 +177,23 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
 
     The second item is None if any of the current values is unknown.
     """
-    owner, impact = change.owner, None
+    owner, impact, factor = change.owner, None, 0
     if owner.kind is ConfigResourceType.TOPIC:
         topic = await require_topic(context.admin, owner.name, change.topic_id)
         impact = TopicImpact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal)
         change = replace(change, topic_id=topic.id)
-    current = unknown_to_none(await best_effort(read_configs(context.admin, owner)))
+        factor = min((len(partition.replicas) for partition in topic.partitions), default=0)
+    reverted = () if owner.name == ALL_BROKERS else change.deletes
+    # The synonyms, which hold the inherited values, come with the documentation.
+    current = unknown_to_none(
+        await best_effort(read_configs(context.admin, owner, with_documentation=bool(reverted)))
+    )
     known = current or {}
     secret = frozenset(key for key, value in known.items() if value.is_sensitive)
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
     change = replace(change, secret_keys=secret, new_secrets=new)
     _check_keys_are_writable(change, current)
+    inherited = await read_inherited(context, owner, (known[key] for key in reverted if key in known))
     risks = _find_risks(change, known)
     is_index = owner.name == REMOTE_METADATA_TOPIC
     endangers = any(risk.key == REMOTE_STORAGE or (is_index and risk.removes_records) for risk in risks)
@@ -194,8 +201,11 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         replace(change, endangers_remote_records=endangers),
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
         undo=(UNDO_CAUTION if _undo_removes_records(change, known) else "") + _undo_text(change, current),
-        facts=tuple(_diff_lines(change, known)),
-        warnings=tuple(_plan_warnings(change, current, risks, context.target.protected_topics)),
+        facts=tuple(_diff_lines(change, known, inherited)),
+        warnings=(
+            *_min_isr_warnings(context, change, inherited, factor),
+            *_plan_warnings(change, current, risks, context.target.protected_topics),
+        ),
         receiver=owner.text if owner.subject.kind is SubjectKind.BROKER else None,
         impact=impact,
     )
@@ -311,13 +321,16 @@ def alter_config_error(change: AlterConfig, answer: ChangeResult) -> RequestErro
     return refusal_error(answer, prefix, message, needs=needs)
 
 
-def _diff_lines(change: AlterConfig, current: Mapping[str, ConfigValue]) -> Iterator[str]:
+def _diff_lines(
+    change: AlterConfig, current: Mapping[str, ConfigValue], inherited: Mapping[str, ConfigValue]
+) -> Iterator[str]:
     """Yield an "old → new" plan line for each changed key."""
     for key, value in _redacted_values(change).items():
         yield f"{key}   {_format_old_value(change, current.get(key))} → {humanize_config_value(key, value)}"
+    unknown = "each broker's own value" if change.owner.name == ALL_BROKERS else "inherited value (unknown)"
     for key in change.deletes:
-        inherited = "each broker's own value" if change.owner.name == ALL_BROKERS else "inherited value"
-        yield f"{key}   {_format_old_value(change, current.get(key))} → {inherited}"
+        new = format_config_with_source(inherited[key]) if key in inherited else unknown
+        yield f"{key}   {_format_old_value(change, current.get(key))} → {new}"
 
 
 def _format_old_value(change: AlterConfig, value: ConfigValue | None) -> str:
@@ -343,7 +356,7 @@ def _find_risks(change: AlterConfig, current: Mapping[str, ConfigValue]) -> list
         if change.owner.name != ALL_BROKERS or value.source is own_source
     }
     deleted = {
-        key: _BUILT_IN_DEFAULTS.get(key)
+        key: BUILT_IN_DEFAULTS.get(key)
         for key in change.deletes
         if key not in current or current[key].source is own_source
     }
@@ -356,6 +369,17 @@ def _undo_removes_records(change: AlterConfig, current: Mapping[str, ConfigValue
     after = {**change.sets, **dict.fromkeys(change.deletes)}
     restored = {key: before[key] for key in after if key in before}
     return any(risk.removes_records for risk in config_warnings(before | after, restored))
+
+
+def _min_isr_warnings(
+    context: PlanContext, change: AlterConfig, inherited: Mapping[str, ConfigValue], factor: int
+) -> Iterator[str]:
+    """Warn if the new min ISR leaves no replica to spare. `factor` is 0 unless the change is for a topic."""
+    text = inherited[_MIN_ISR].value if _MIN_ISR in inherited else change.sets.get(_MIN_ISR)
+    if factor and text and re.fullmatch(r"\+?[0-9]{1,10}", text.strip()):
+        is_strict = min_isr_strictness([context.identity.release])
+        if warning := min_isr_warning(factor, int(text), is_strict=is_strict):
+            yield warning
 
 
 def _plan_warnings(

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from unittest.mock import AsyncMock
+
 import pytest
 
+from ktui.adapters.changes.operations import alter_config
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
 from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcomeError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -167,3 +170,37 @@ async def test_of_a_lost_secret_only_that_it_is_set_can_be_seen(
         return
     with pytest.raises(UnknownOutcomeError):
         await operator.apply(plan, typed="yes")
+
+
+@pytest.mark.parametrize(
+    ("broker", "shown"),
+    [
+        ({"log.retention.hours": "168"}, "7d (broker)"),
+        ({"log.retention.hours": "168", "log.retention.minutes": "5"}, "5m (broker)"),
+        ({"log.retention.hours": "-1"}, "-1 (broker)"),
+        ({}, "inherited value (unknown)"),
+    ],
+)
+async def test_deleting_the_retention_names_the_inherited_value(
+    admin: FakeAdmin, operator_of: Make, broker: dict[str, str], shown: str
+) -> None:
+    with_orders(admin)
+    LittleCluster(admin, topics={"orders": {"retention.ms": "-1"}}, brokers={"1": broker})
+    plan = await operator_of().plan(AlterConfig(ConfigOwner.topic("orders"), deletes=("retention.ms",)))
+    assert plan.facts[0].endswith(f"→ {shown}")
+
+
+@pytest.mark.parametrize(("value", "verbs"), [("1", set()), ("2", {"equals"}), ("3", {"exceeds"})])
+async def test_a_new_or_inherited_min_isr_is_compared_with_the_replication_factor(
+    admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch, value: str, verbs: set[str]
+) -> None:
+    key, orders = "min.insync.replicas", ConfigOwner.topic("orders")
+    with_orders(admin)
+    LittleCluster(admin)
+    synonyms = (ConfigSynonym(key, "9", ConfigSource.TOPIC), ConfigSynonym(key, value, ConfigSource.STATIC))
+    config = ConfigValue(key, "9", ConfigSource.TOPIC, False, False, synonyms=synonyms)
+    monkeypatch.setattr(alter_config, "read_configs", AsyncMock(return_value={key: config}))
+    for change in (AlterConfig(orders, {key: value}), AlterConfig(orders, deletes=(key,))):
+        plan = await operator_of().plan(change)
+        assert f"→ {value}" in plan.facts[0]
+        assert {"equals", "exceeds"} & set(plan.warnings[0].split()) == verbs

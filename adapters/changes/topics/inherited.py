@@ -1,0 +1,65 @@
+"""Finds the values that configs revert to once their overrides are deleted."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigSynonym, ConfigValue
+
+BUILT_IN_DEFAULTS: Final = dict.fromkeys(
+    (REMOTE_STORAGE, "remote.log.delete.on.disable", "remote.log.copy.disable"), "false"
+)
+"""The values that these topic configs revert to, because they inherit from no broker config."""
+_UNLISTED_PARENTS: Final = {
+    "retention.ms": ("log.retention.ms", "log.retention.minutes", "log.retention.hours"),
+    "segment.ms": ("log.roll.ms", "log.roll.hours"),
+    "segment.jitter.ms": ("log.roll.jitter.ms", "log.roll.jitter.hours"),
+}
+"""The broker configs that a topic's synonyms omit unless the first one is set, in order of precedence."""
+_UNIT_MS: Final = {"minutes": 60_000, "hours": 3_600_000}
+
+
+async def read_inherited(
+    context: PlanContext, owner: ConfigOwner, configs: Iterable[ConfigValue]
+) -> dict[str, ConfigValue]:
+    """Return the known inherited values by key, as one broker reports them. The configs must have their synonyms."""
+    inherited = {}
+    for config in configs:
+        if config.source is not owner.own_source:
+            inherited[config.name] = config
+        elif config.name in BUILT_IN_DEFAULTS:
+            inherited[config.name] = replace(
+                config, value=BUILT_IN_DEFAULTS[config.name], source=ConfigSource.DEFAULT
+            )
+        elif parents := await _read_parents(context, config):
+            inherited[config.name] = replace(
+                config, value=_convert(parents[0], config.name), source=parents[0].source
+            )
+    return inherited
+
+
+async def _read_parents(context: PlanContext, config: ConfigValue) -> Sequence[ConfigSynonym | ConfigValue]:
+    """Return the values that an override hides, in order of precedence."""
+    listed = [one for one in config.synonyms if one.name != config.name or one.source is not config.source]
+    keys, broker = _UNLISTED_PARENTS.get(config.name), min(context.identity.brokers, default=None)
+    if listed or keys is None or broker is None:
+        return listed
+    describe = partial(describe_broker_configs, broker_id=broker, keys=keys)
+    reading = context.admin.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker, describe)
+    found = unknown_to_none(await best_effort(reading)) or {}
+    return [found[key] for key in keys if key in found and found[key].value is not None]
+
+
+def _convert(parent: ConfigSynonym | ConfigValue, key: str) -> str | None:
+    """Return a parent's value in the unit of `key`. A negative limit is unlimited in any unit."""
+    factor, text = _UNIT_MS.get(parent.name.rpartition(".")[2]), (parent.value or "").strip()
+    return str(int(text) * factor) if factor and key.endswith(".ms") and text.isdecimal() else parent.value
