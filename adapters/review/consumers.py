@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import Final
 
-from ktui.adapters.client.client import LinkPool
+from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -17,13 +17,17 @@ from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.steps import Steps, run_steps, step_chunks
+from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
 from ktui.adapters.groups.jobs import JobKind
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupDescription, GroupListing
 from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, GroupReport, batches, read_groups
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
-from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
+from ktui.adapters.review.facts import ClusterFacts, GroupPosition, TopicFacts, Traffic
+from ktui.adapters.review.unused import has_only_abandoned_groups
 
+_MAX_COMMIT_LOGS: Final = 20
 _GROUPS: Final = "groups"
 _HIDDEN_REASON: Final = "ACLs may hide some groups; needs Describe on Cluster"
 _UNREPORTED_REASON: Final = "the server does not support authorized operations, so ACLs may hide groups"
@@ -110,6 +114,32 @@ class GroupSurvey(GroupLister):
 def _awaits_assignment(group: GroupDescription) -> bool:
     """Return whether the group has consumers and is rebalancing. A coordinator may report no assignments then."""
     return group.state in REBALANCING_STATES and any(member.assigned is not None for member in group.members)
+
+
+async def read_recent_commits(
+    client: KafkaClient, topics: Sequence[TopicFacts], cluster: ClusterFacts
+) -> None:
+    """Record whether the groups that look abandoned still commit, starting with those of the largest topics."""
+    suspects = await run_steps(_find_suspects(topics, cluster))
+    names = list(dict.fromkeys(group.name for facts in suspects for group in facts.groups))[:_MAX_COMMIT_LOGS]
+    results = await asyncio.gather(*(read_recent_log(client, name) for name in names))
+    logs = dict(zip(names, results, strict=True))
+    for facts in suspects:
+        for name in logs.keys() & {group.name for group in facts.groups}:
+            is_committing = recent_commit_age(logs[name], (facts.name,)) is not None
+            if is_committing or covers_recent_commits(logs[name]):
+                facts.is_committing[name] = is_committing
+
+
+def _find_suspects(topics: Sequence[TopicFacts], cluster: ClusterFacts) -> Steps[list[TopicFacts]]:
+    """Incrementally find the topics whose groups all look abandoned, largest first."""
+    sizes: dict[TopicFacts, int] = {}
+    for chunk in step_chunks(topics):
+        for facts in chunk:
+            if not (facts.error or facts.is_managed) and has_only_abandoned_groups(facts, cluster):
+                sizes[facts] = facts.footprint(cluster.sizes).known_bytes
+        yield
+    return sorted(sizes, key=lambda facts: -sizes[facts])
 
 
 async def read_traffic(

@@ -85,6 +85,8 @@ class TopicFacts:
     traffic: Traffic | None = None
     retained_ms: int | None = None
     """The window that all partitions retain, if `retention.bytes` has deleted records of the last hour."""
+    is_committing: dict[str, bool] = field(default_factory=dict)
+    """Whether each group that looks abandoned has committed recently. A group is absent if that is unknown."""
 
     @property
     def name(self) -> str:

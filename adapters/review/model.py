@@ -60,6 +60,8 @@ class Usage:
     is_fetched: bool
     """Whether `bytes_out` is more than an occasional look at the topic explains."""
     is_dead_letter: bool
+    unchecked_groups: tuple[str, ...] = ()
+    """The abandoned groups whose recent commits are unknown."""
 
 
 @frozen

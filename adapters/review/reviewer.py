@@ -20,7 +20,7 @@ from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.review.blocking import BlockingTransactions
 from ktui.adapters.review.compaction import find_compaction_problems
-from ktui.adapters.review.consumers import GroupSurvey, read_traffic
+from ktui.adapters.review.consumers import GroupSurvey, read_recent_commits, read_traffic
 from ktui.adapters.review.durability import find_no_spare_replica
 from ktui.adapters.review.facts import ClusterFacts, TopicFacts
 from ktui.adapters.review.model import (
@@ -91,6 +91,7 @@ class TopicReviewer:
         await transactions.find(cluster, self._brokers)
         await offsets.confirm_quiet(cluster)
         topics = [facts for name, facts in self._topics.items() if name not in offsets.deleted]
+        await read_recent_commits(self._client, topics, cluster)
         results = await run_steps(judge_topics(topics, cluster))
         self._show_step(5, "sampling the keys of skewed topics")
         known = [finding for finding in results if finding.kind is not FindingKind.UNKNOWN]

@@ -37,6 +37,11 @@ def may_lack_timestamps(facts: TopicFacts, cluster: ClusterFacts) -> bool:
     return is_idle(facts, cluster) and not (facts.max_timestamps or facts.oldest or is_tiered)
 
 
+def has_only_abandoned_groups(facts: TopicFacts, cluster: ClusterFacts) -> bool:
+    """Return whether the topic has groups, but none that is known to consume it."""
+    return bool(facts.groups) and all(_is_abandoned(group, facts, cluster) for group in facts.groups)
+
+
 def find_unused(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
     """Yield a finding if the topic is not written or not read, or an unknown one if that cannot be decided."""
     if facts.is_managed or facts.config is None:
@@ -71,6 +76,7 @@ def find_unused(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
         bytes_out=None if traffic is None else traffic.bytes_out,
         is_fetched=is_fetched,
         is_dead_letter=is_dead_letter,
+        unchecked_groups=tuple(sorted(abandoned - facts.is_committing.keys())),
     )
     # A topic that is still written may well have a consumer that commits no offsets.
     is_written = kind in (FindingKind.NO_CONSUMER_SEEN, FindingKind.ABANDONED_GROUP)
@@ -98,7 +104,7 @@ def _is_abandoned(group: GroupPosition, facts: TopicFacts, cluster: ClusterFacts
     A group without members may still be in use: batch jobs and Flink only commit offsets.
     """
     recent = facts.windows.get(cluster.idle_ms, None if facts.starts else {})
-    if group.has_members or recent is None:
+    if group.has_members or facts.is_committing.get(group.name) or recent is None:
         return False
     has_fallen_behind = False
     for index, committed in group.committed.items():

@@ -266,18 +266,23 @@ def test_the_fix_for_large_segments_keeps_what_retention_bytes_allows(real: Real
     assert start_after_retention(real, topic) == 170
 
 
-@pytest.mark.parametrize("kind", ["never-written", "idle", "emptied"])
+@pytest.mark.parametrize("kind", ["never-written", "idle"])
 def test_the_fix_for_an_unused_topic_deletes_only_that_topic(real: Real, topic: str, kind: str) -> None:
     writer = Writer(real)
-    ages_s = {"idle": [40 * DAY_S], "emptied": [400 * DAY_S]}.get(kind, [])
+    ages_s = [40 * DAY_S] if kind == "idle" else []
     writer.topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, ages_s)
-    if kind == "emptied":
-        assert start_after_retention(real, topic) == 1
     writer.topic(f"{topic}-2", ages_s=[0])
     others = real.client.look().topics - {topic}
     follow(real, review(real, topic, kind), "--confirm", topic)
     assert real.client.look().topics == others
     assert real.bounds(f"{topic}-2") == (0, 1)
+
+
+def test_a_topic_that_a_user_emptied_gets_no_command(real: Real, topic: str) -> None:
+    writer = Writer(real)
+    writer.topic(topic, {"retention.ms": str(365 * DAY_S * 1000)}, [0])
+    writer.delete_records(topic, 1)
+    assert review(real, topic, "emptied")["command"] is None
 
 
 def test_a_topic_that_a_short_retention_emptied_gets_no_command(real: Real, topic: str) -> None:

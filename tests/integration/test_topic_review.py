@@ -137,6 +137,14 @@ class Writer:
         with closing(Consumer({**self._servers, "group.id": group})) as consumer:
             consumer.commit(offsets=[TopicPartition(topic, 0, offset)], asynchronous=False)
 
+    def commit_and_leave(self, group: str, topic: str, offset: int) -> None:
+        with closing(Consumer({**self._servers, "group.id": group, "enable.auto.commit": False})) as member:
+            member.subscribe([topic])
+            wait_until(
+                lambda: member.poll(0.1) or member.assignment(), SERVER_PATIENCE_S, "a member is assigned"
+            )
+            member.commit(offsets=[TopicPartition(topic, 0, offset)], asynchronous=False)
+
     def delete_records(self, topic: str, before: int) -> None:
         admin = AdminClient(self._servers)
         for deletion in admin.delete_records([TopicPartition(topic, 0, before)]).values():
@@ -159,7 +167,7 @@ def prepare_other_cases(real: Real, writer: Writer) -> None:
     for name in ("emptied", "unread", "abandoned", "healthy"):
         writer.topic(name, ages_s=[0] * 20)
     writer.delete_records("emptied", 20)
-    writer.commit("left", "abandoned", 1)
+    writer.commit_and_leave("left", "abandoned", 1)
     writer.delete_records("abandoned", 10)
     writer.commit("billing", "healthy", 15)
     real.client.create("idle", assignment=[[1, 2]], settings={"retention.ms": "-1"})

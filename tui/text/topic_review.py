@@ -134,10 +134,11 @@ def _unused(finding: Finding, usage: Usage, config: LogConfig, review: TopicRevi
 
 
 def _reason_to_keep(kind: FindingKind, config: LogConfig, idle_ms: int) -> str | None:
-    """Return why the topic's retention makes it unsafe to suggest a deletion, or None."""
+    """Return why it is unsafe to suggest a deletion, or None."""
     if kind is FindingKind.IDLE and config.retention_ms is None and not config.is_compacted:
         return "Its records never expire, so they may be meant to be kept forever."
-    if kind is FindingKind.EMPTIED and (config.retention_ms or 0) < idle_ms:
+    if kind is FindingKind.EMPTIED:
+        # A long retention proves nothing: Kafka does not report whether or when a user deleted the records.
         return f"It may still have been written in the last {duration_ms(idle_ms)}."
     return None
 
@@ -175,6 +176,9 @@ def _describe_use(usage: Usage, config: LogConfig) -> Iterator[str]:
     elif usage.abandoned_groups:
         names = first_few(usage.abandoned_groups, _MAX_NAMES)
         yield f"No consumer seen: the offsets of group {names} are far behind, and no member reads the topic."
+        if usage.unchecked_groups:
+            names = first_few(usage.unchecked_groups, _MAX_NAMES)
+            yield f"The recent commits of {names} are unknown, so a job such as Flink may still be running."
     elif not usage.is_fetched:
         yield "No consumer seen: no group has offsets or members on it."
     if usage.bytes_out is not None:

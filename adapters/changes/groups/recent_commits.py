@@ -10,39 +10,28 @@ from ktui.adapters.changes.groups.coordinators import CurrentGroup
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
 
-_RECENT_MS: Final = 15 * 60_000
-"""Flink commits only at checkpoints, which can be minutes apart."""
-_MAX_BYTES: Final = 8 << 20
-_READ_S: Final = 4.0
 _TIMEOUT_S: Final = 6.0
 
 
 async def read_commit_age(admin: AdminClient, group: str, topics: Collection[str]) -> float | Unknown | None:
     """Return the age in seconds of an empty group's recent commit on these topics, or None if there is none."""
-    # Imported lazily, because the record decoders are slow to load and most changes do not need them.
-    from ktui.adapters.groups.history.log_reader import ReadLimits, read_log_with
 
     async def read() -> float | Unknown | None:
         if (
             await admin.topic(OFFSETS_TOPIC) is None
         ):  # On such a server, every plan would carry the same caveat.
             return None
-        limits = ReadLimits(_MAX_BYTES, _READ_S)
-        return commit_age(await read_log_with(admin.client, group, {}, limits, window_ms=_RECENT_MS), topics)
+        return commit_age(await read_recent_log(admin.client, group), topics)
 
     return await best_effort(read(), within_s=_TIMEOUT_S)
 
 
 def commit_age(log: GroupLog, topics: Collection[str]) -> float | Unknown | None:
-    """Return the age in seconds of the last commit, if it is recent and came after the last member left."""
-    since_ms = max([log.read_at - _RECENT_MS, *(generation.at_ms for generation in log.generations)])
-    latest = (commits[-1] for (topic, _), commits in log.commits.items() if topic in topics)
-    at_ms = max((commit.at_ms for commit in latest if commit.offset is not None), default=since_ms)
-    if at_ms > since_ms:
-        return max(0, log.read_at - at_ms) / 1000
-    is_covered = log.reason is None or (log.whole_from is not None and log.whole_from <= since_ms)
-    return None if is_covered else UNKNOWN
+    """Return `recent_commit_age`, or UNKNOWN if the unread part of the log may hold such a commit."""
+    age_s = recent_commit_age(log, topics)
+    return UNKNOWN if age_s is None and not covers_recent_commits(log) else age_s
 
 
 async def overwrite_warnings(

@@ -4,18 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from types import SimpleNamespace
-from unittest.mock import Mock
+from typing import Any
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.model import Committed, GroupDescription, GroupListing, GroupType, Member
 from ktui.adapters.groups.reading import GroupReport
 from ktui.adapters.rates.exact import BrokerCounters
 from ktui.adapters.review import consumers
-from ktui.adapters.review.facts import TopicFacts, Traffic
+from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
+from ktui.adapters.review.unused import find_unused
+from ktui.tui.text.topic_review import explain
+from tests.adapters.changes.groups.test_recent_commits import NOW, commit
+from tests.adapters.review.simulated import Log, Simulated, review_of
 from tests.tui.builders import small, topic
 
 COUNTERS = BrokerCounters(topic_bytes_in={"read": 50, "unread": 70}, topic_bytes_out={"read": 40})
@@ -92,3 +98,24 @@ async def test_a_group_whose_topics_are_unknown_is_a_fault(
     await survey.run()
     assert [position.has_members for position in facts.groups] == has_members
     assert (not survey.faults) is is_complete
+
+
+@pytest.mark.parametrize(
+    ("log", "doubts"),
+    [
+        (commit(0), []),
+        (commit(3_600), [False]),
+        (commit(9, "others"), [False]),
+        ({"reason": "denied"}, [True]),
+    ],
+)
+async def test_a_lagging_group_that_still_commits_is_a_consumer(
+    monkeypatch: pytest.MonkeyPatch, log: dict[str, Any], doubts: list[bool]
+) -> None:
+    monkeypatch.setattr(
+        consumers, "read_recent_log", AsyncMock(return_value=GroupLog("job", read_at=NOW, **log))
+    )
+    facts, cluster, _ = await Simulated([Log([0], 50)], groups=[GroupPosition("job", False, {0: 7})]).read()
+    await consumers.read_recent_commits(Mock(), [facts], cluster)
+    evidence = [explain(finding, review_of()).evidence for finding in find_unused(facts, cluster)]
+    assert ["unknown" in text for text in evidence] == doubts

@@ -78,7 +78,7 @@ HEALTHY: Final = {
 }  # fmt: skip
 WASTEFUL: Final = {
     "never written": (Simulated([Log(), Log()], groups=()), "never-written", "topic delete orders"),
-    "emptied": (Simulated([Log(start=5), Log()], ONE_YEAR, ()), "emptied", "topic delete orders"),
+    "emptied despite a long retention": (Simulated([Log(start=5), Log()], ONE_YEAR, ()), "emptied", None),
     "emptied within the idle time": (Simulated([Log(start=5)], ONE_HOUR, ()), "emptied", None),
     "idle": (Simulated([Log(OLD)], ONE_YEAR, ()), "idle", "topic delete orders"),
     "idle and kept forever": (Simulated([Log(OLD)], FOREVER, ()), "idle", None),
