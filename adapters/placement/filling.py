@@ -98,9 +98,9 @@ class _TopicFill:
             return lack >= 0, -round(surplus(self._topic, source)), lack
 
         for source in sorted(untried, key=rank):
-            held, spare = untried[source], load[source] - levels[source]
+            held, excess = untried[source], load[source] - levels[source]
             # A broker that large topics have brought to its level still gives its part of the small ones.
-            spare = max(spare + min(spare, AIM * levels[source]), (spare + AIM * levels[source]) * _SMALL)
+            spare = max(excess + min(excess, AIM * levels[source]), (excess + AIM * levels[source]) * _SMALL)
             while held and not (
                 placement.sizes[held[-1]] <= spare
                 and source in placement.replicas[held[-1]]
