@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import Final, TypeVar
+from typing import Any, Final, TypeVar
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.concurrency import gather_all, gather_pair
+from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListing, GroupType, Member
@@ -117,10 +116,11 @@ async def _read_batch(
     """Read the offsets, and optionally the members, of a batch of groups of one type."""
     # Members are requested first, so that a group that is seen as empty is seen with its last commit.
     describing = [
-        asyncio.create_task(_describe_batch(link, kind, batch))
+        _describe_batch(link, kind, batch)
         for batch in batches(names if with_members else (), _GROUPS_PER_DESCRIBE)
     ]
-    responses, offsets = await gather_pair(gather_all(describing), fetch_group_offsets(link, kind, names))
+    results: list[Any] = await gather_all([*describing, fetch_group_offsets(link, kind, names)])
+    *responses, offsets = results
     described = {name: description for response in responses for name, description in response.items()}
     reports = {name: _build_report(described.get(name), offsets.get(name)) for name in names}
     return await _mark_hidden_topics(link, kind, reports)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import struct
 from collections.abc import Mapping, Set
 from typing import Any
@@ -106,3 +107,17 @@ async def test_nothing_more_is_asked_where_all_is_told() -> None:
     coordinator = Coordinator(GroupType.CLASSIC, {"orders"}, {"orders"}, {"orders"})
     assert (await coordinator.detail()).lag == 0
     assert [api for api, _ in coordinator.sent] == [ApiKey.DESCRIBE_GROUPS, ApiKey.OFFSET_FETCH]
+
+
+@pytest.mark.parametrize("steps", [1, 2, 3])
+async def test_a_cancelled_read_leaves_no_request_running(
+    monkeypatch: pytest.MonkeyPatch, steps: int
+) -> None:
+    link, before = Coordinator(GroupType.CLASSIC, NONE), asyncio.all_tasks()
+    monkeypatch.setattr(link, "versions", asyncio.Event().wait)
+    reading = asyncio.create_task(link.detail())
+    for _ in range(steps):
+        await asyncio.sleep(0)
+    assert reading.cancel()
+    await asyncio.wait([reading])
+    assert all(task.cancelling() for task in asyncio.all_tasks() - before)
