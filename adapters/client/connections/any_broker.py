@@ -57,8 +57,10 @@ class PreferredEndpoints:
         """
         if (chosen := self._chosen.get(lane)) is not None:
             return chosen
+        # Outlast a caller ahead with the same deadline, because its error names the address and the step.
+        wait_s = deadline - asyncio.get_running_loop().time() + 3 * RECHECK_S
         try:
-            async with network_timeout(deadline - asyncio.get_running_loop().time(), self._network):
+            async with network_timeout(wait_s, self._network):
                 await self._locks[lane].acquire()
         except TimeoutError:
             raise NoResponseError("timed out connecting to the brokers") from None

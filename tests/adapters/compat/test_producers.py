@@ -40,6 +40,7 @@ class FakeConnection:
     versions: Mapping[int, VersionRange]
     is_open: bool = True
     address = Address("127.0.0.1", 1)
+    partial_bytes = 0
     responded_at = muted_until = round_trip_s = 0.0
 
     def expires_soon(self, setup_s: float) -> bool:
