@@ -46,7 +46,7 @@ class ReviewView(DetailedTableView):
     ABOUT = HelpPage(
         "Unused topics, topics that do not shrink, and skewed partitions.",
         (
-            ("AFFECTED", "the finding's bytes on all replicas; dim if the fix frees none"),
+            ("AFFECTED", "bytes on all replicas; dim if the fix frees none"),
             ("idle", "no record in 30 days; :review 7d sets another time"),
             ("no-consumer-seen", "no group reads it, but other consumers may"),
             ("unknown", "the topic could not be checked"),
