@@ -132,6 +132,8 @@ class Command:
     """Unused, and kept for released callers. Every default key added after 0.1.0 gives way to the user's bindings."""
     comes_first: bool = False
     """Whether the key binding takes priority over the focused widget."""
+    needs_leaders: bool = False
+    """Whether the command is withheld while ktui cannot authenticate, and so does not know the current leaders."""
 
     @property
     def changes_cluster(self) -> bool:

@@ -90,7 +90,7 @@ def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
 def _forbidden_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that a change is blocked by read-only mode, the lock or stale data, or else None."""
     settings = shown.state.settings
-    if command.name in ("elect", "elect-unclean") and shown.state.snapshot.authentication_fault is not None:
+    if command.needs_leaders and shown.state.snapshot.authentication_fault is not None:
         return "ktui cannot authenticate, so the current leaders are unknown."
     if not command.changes_cluster or settings.may_change:
         return None

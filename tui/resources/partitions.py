@@ -55,11 +55,11 @@ RESOURCE_TYPE: Final = ResourceType(
                 where=_SELECT,
                 keywords="leader election, preferred leader election, preferred replica election, ple, "
                 "rebalance leaders, balance leadership, leader imbalance, change leader, rebalance partition leaders",
-                accepts_marks=True),
+                accepts_marks=True, needs_leaders=True),
         Command("elect-unclean", "O", "unclean election", "elect an out-of-sync replica, losing data",
                 HelpGroup.CHANGING, words=("elect-unclean",), argument=replace(TOPIC, value="[TOPIC]", needed=""),
                 operation="elect-unclean", opens="views.partitions.unclean.elect", is_local=True,
-                where=CommandLocation("partitions", "Select an offline partition"),
+                where=CommandLocation("partitions", "Select an offline partition"), needs_leaders=True,
                 keywords="unclean leader election, force leader, recover offline partition"),
         Command("move", "M", "reassign", "move replicas or change replication factor", HelpGroup.CHANGING,
                 words=("reassign", "move"), operation="reassign", opens="views.partitions.changes.move",
