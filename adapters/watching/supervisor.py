@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Mapping
 from math import inf, isinf
+from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.alerts.causes import NO_RESPONSE_YET
@@ -63,6 +64,8 @@ class ClusterSupervisor:
         self._retry_requested = asyncio.Event()
         self._cluster: LiveCluster | None = None
         self._last_access_error: str | None = None
+        self._file_versions: Mapping[str, tuple[int, int] | None] = {}
+        """The version of each properties file just before it was last read."""
         self.limits = NO_LIMITS
         self.bad_settings: ConfigError | None = None
         self.has_tried = asyncio.Event()
@@ -134,9 +137,28 @@ class ClusterSupervisor:
             is_requested = self._retry_requested.is_set()
             self._retry_requested.clear()
             pause_s = await self._attempt_connection(is_requested=is_requested)
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(pause_s):
-                    await self._retry_requested.wait()
+            await self._pause(pause_s)
+
+    async def _pause(self, seconds: float) -> None:
+        """Sleep until the time is up, the user requests a retry or a properties file changes."""
+        async with asyncio.TaskGroup() as tasks:
+            waits = (
+                tasks.create_task(self._retry_requested.wait()),
+                tasks.create_task(self._wait_for_edit()),
+            )
+            await asyncio.wait(waits, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
+            for wait in waits:
+                wait.cancel()
+
+    async def _wait_for_edit(self) -> None:
+        """Return once a properties file has changed. It may have been incomplete when it was read."""
+        while True:
+            await asyncio.sleep(RELOAD_INTERVAL_S)
+            if await daemon_thread.start(self._has_edited_file, "ktui-settings") is True:
+                return
+
+    def _has_edited_file(self) -> bool:
+        return any(_file_version(file) != version for file, version in self._file_versions.items())
 
     async def _attempt_connection(self, *, is_requested: bool) -> float:
         """Load the settings and run the cluster, unless authentication is backing off. Return the delay until
@@ -169,13 +191,17 @@ class ClusterSupervisor:
 
     def _open_cluster(self) -> LiveCluster:
         """Load the settings and create the cluster's sources without starting them."""
+        self._file_versions = {}
         target, publisher = self._open_target(), StatePublisher(is_beside=True)
+        files = (target.command_config, target.controller_command_config)
+        self._file_versions = {file: _file_version(file) for file in files if file}
         return make_cluster(target, publisher, with_rates=self._with_rates, follows_replacement=True)
 
     async def _run_cluster(self, cluster: LiveCluster) -> None:
         """Run the cluster's sources, and return if authentication fails before the brokers have ever responded.
 
-        The new connections would otherwise restart their backoff from the first attempt.
+        The new connections would otherwise restart their backoff from the first attempt. Until the brokers respond,
+        this also returns if the connection fails and a properties file has changed.
         """
         with_logins = (
             (address, address.login) for address in cluster.target.connect if address.login is not None
@@ -187,15 +213,18 @@ class ClusterSupervisor:
         try:
             async with asyncio.TaskGroup() as tasks:
                 sources = tasks.create_task(cluster.run(with_groups=True, with_connectors=True))
-                while is_connected or not wait_s:
+                edit = tasks.create_task(self._wait_for_edit())
+                while is_connected or not (wait_s or (edit.done() and cluster.poll.last_error())):
                     await asyncio.sleep(_CONNECTED_POLL_INTERVAL_S if is_connected else _POLL_INTERVAL_S)
                     if not is_connected and cluster.poll.state.brokers:
                         is_connected = True
+                        edit.cancel()
                         tasks.create_task(self._companion(cluster))
                     wait_s = self._track_authentication(cluster, wait_s)
                     for worker in workers:
                         worker.sync(time.time())
                 sources.cancel()
+                edit.cancel()
         finally:
             self._last_access_error, self._cluster = self.access_error, None
             await cluster.close()
@@ -214,6 +243,15 @@ class ClusterSupervisor:
         elif failed_before_authentication(error):
             self._auth_failures.undo_attempt()
         return wait_s
+
+
+def _file_version(file: str) -> tuple[int, int] | None:
+    """Return a file's change time and size, or None if it is missing or is a pipe, which can be read only once."""
+    with contextlib.suppress(OSError, RuntimeError):  # RuntimeError: an unknown ~user
+        if (path := Path(file).expanduser()).is_file():
+            status = path.stat()
+            return status.st_ctime_ns, status.st_size
+    return None
 
 
 def _cluster_credentials(cluster: LiveCluster) -> Secret:

@@ -145,3 +145,21 @@ async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blin
             await until(lambda: len(cluster.refused) == 2 and watcher.sight.is_waiting)
             await asyncio.to_thread(file.write_text, PLAIN.replace("s3cret", "another"))
             await until(lambda: len(cluster.refused) == 3)
+
+
+@pytest.mark.parametrize(
+    "incomplete", ["security.protocol=SSL", "security.protocol=SASL_PL"], ids=["wrong protocol", "invalid"]
+)
+async def test_a_watcher_that_never_connected_reads_corrected_properties(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, incomplete: str
+) -> None:
+    monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)
+    cluster, file = Cluster("right", brokers=1), tmp_path / "client.properties"
+    await asyncio.to_thread(file.write_text, incomplete)
+    async with running(*cluster.nodes):
+        target = ConnectionConfig((cluster.nodes[0].address,), command_config=str(file), timeout_s=1)
+        async with watching(target, []) as watcher:
+            await watcher.sight.has_tried.wait()
+            await asyncio.to_thread(file.write_text, PLAIN)
+            await until(lambda: cluster.refused)
+    assert len(cluster.refused) == 1
