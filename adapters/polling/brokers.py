@@ -55,7 +55,10 @@ class BrokersPoller(Poller):
         on_change: Callable[[bool], None],
         snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
     ) -> None:
-        """Create the poller. `on_change` is called when the brokers change, with whether any were known before."""
+        """Create the poller. `on_change` is called when the brokers change or become reachable again.
+
+        Its argument is whether any brokers were known before.
+        """
         super().__init__(state)
         self._on_change = on_change
         self._responding: dict[int, bool] = {}
@@ -102,12 +105,17 @@ class BrokersPoller(Poller):
             response = await self._describe_cluster()
         self._check_cluster_id(response.cluster_id)
         self.state.cluster_id = response.cluster_id
-        if self.last_error is not None:
+        was_unreachable, known = self.last_error is not None, self.state.brokers
+        if was_unreachable:
             self.state.silent = {}  # While no broker was reachable, a broker's silence proved nothing.
         self.last_error = None
         self.state.clear_faults_except(self.what, ())
         self.state.pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.brokers})
         self._report_brokers(response)
+        if was_unreachable and self.state.brokers == known:
+            self._on_change(
+                True
+            )  # Otherwise the slower pollers would keep their errors for up to two minutes.
         fenced = [broker.id for broker in response.brokers if broker.is_fenced]
         before = (self._responding, self._dead)
         self._responding = dict(

@@ -194,3 +194,20 @@ async def test_silence_during_a_dropped_link_is_not_held_against_a_broker(
     poll_state.silent = {1: 100.0, 2: 100.0}
     await poller.poll()
     assert not poll_state.silent
+
+
+async def test_the_other_pollers_are_notified_once_when_the_link_returns(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def describe(_: NowhereLink) -> ClusterDescription:
+        return ClusterDescription("c", THREE, tells_fenced=True)
+
+    monkeypatch.setattr(module, "describe_cluster", describe)
+    changes: list[bool] = []
+    poller = BrokersPoller(state()[0], changes.append)
+    await poller.poll()
+    changes.clear()
+    poller.on_failure(ConnectError("host1:9092", ConnectStep.CONNECT, "refused"))
+    await poller.poll()
+    await poller.poll()
+    assert changes == [True]
