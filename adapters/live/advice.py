@@ -42,6 +42,10 @@ _ADVICE_BY_KIND: Final[Mapping[FailureKind | None, str]] = {
     FailureKind.TOKEN_ENDPOINT: "check the token endpoint, the client ID and the client secret",
     FailureKind.TOKEN_SCOPE: "check sasl.oauthbearer.scope, or the scope option in sasl.jaas.config",
 }
+_HANDSHAKE_TIMEOUT_ADVICE: Final = (
+    "check the network, the server's load and security.protocol, or raise --timeout"
+)
+"""A wrong certificate or password causes a rejection, not a timeout."""
 _TUNNEL_ADVICE: Final = (
     (
         "Host key verification failed",
@@ -145,6 +149,8 @@ def connection_advice(
     """
     if is_advertised and step in (ConnectStep.NAME, ConnectStep.CONNECT):
         return _match_advice(reason) or advertised_address_advice(address, also_at)
+    if kind is FailureKind.TIMEOUT and step in (ConnectStep.TLS, ConnectStep.SASL):
+        return _match_advice(reason) or _HANDSHAKE_TIMEOUT_ADVICE
     return _ADVICE_BY_KIND.get(kind) or _match_advice(reason) or _ADVICE_BY_STEP[step]
 
 

@@ -215,7 +215,7 @@ class Problem:
     replication_factor: int = 2
     """The replication factor that `SuggestedAction.REASSIGN` suggests."""
     failure: FailureKind | None = None
-    """The kind of credentials that `SuggestedAction.AUTHENTICATE` refers to."""
+    """Why the cluster is unreachable. For `SuggestedAction.AUTHENTICATE`, this is the kind of credentials."""
     blocked_by: ProblemKind | None = None
     """The kind of problem that must be fixed before this problem's next step can work."""
     key: str = field(init=False)
@@ -228,6 +228,11 @@ class Problem:
     def counts(self) -> bool:
         """Return whether the problem is counted: it is not a note, not snoozed and not explained by another problem."""
         return self.explained_by is None and self.affects_health
+
+    @property
+    def may_be_network(self) -> bool:
+        """Return whether the cluster is unreachable without evidence that its brokers are stopped."""
+        return self.failure in (FailureKind.TIMEOUT, FailureKind.OTHER)
 
     @property
     def affects_health(self) -> bool:

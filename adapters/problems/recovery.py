@@ -47,6 +47,8 @@ def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
         else:
             steps.append((problem,))
     if unreachable := of(ProblemKind.CLUSTER_UNREACHABLE):
+        if unreachable[0].may_be_network:  # which would explain the other steps too
+            return [tuple(unreachable), *steps]
         return [*steps, tuple(unreachable)]
     steps += _broker_steps([problem for problem in brokers if problem.about.broker in voters])
     steps += _broker_steps([problem for problem in brokers if problem.about.broker not in voters])

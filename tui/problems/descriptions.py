@@ -313,6 +313,8 @@ def next_step(problem: Problem) -> NextStep:
 
 def _describe_start(problem: Problem) -> str:
     """Say what to start: the problem's own node, or whatever must be running before it."""
+    if problem.may_be_network:
+        return "check the network and brokers"  # a dropped VPN looks the same as hosts that are down
     if problem.blocked_by is not None:
         is_quorum = problem.blocked_by is ProblemKind.NO_CONTROLLER
         return "restore quorum first" if is_quorum else "start ZooKeeper first"

@@ -208,6 +208,17 @@ def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> OutageSummary
             ("producing and consuming from this machine",),
             (f"{check}, or connect through a host in the cluster's network with --via ssh:HOST", check),
         )
+    if problem.may_be_network:
+        blocked = "all requests from this machine"
+        return OutageSummary(
+            "No broker is responding.",
+            (_describe_control_plane(snapshot),),
+            (
+                f"{blocked}. Other clients are affected too, unless only this machine's network failed",
+                blocked,
+            ),
+            (next_step(problem).words,),
+        )
     brokers = "the brokers" if problem.effect.count != 1 else "the broker"
     return OutageSummary(
         "No broker is responding.",
@@ -232,4 +243,8 @@ def _describe_control_plane(snapshot: ClusterSnapshot) -> str:
     )
     if not responding:
         return "nothing that ktui can reach"
-    return f"{responding} of {total} controllers responding, but no quorum leader"
+    is_leaderless = any(
+        probe.answers and not probe.reason and probe.leader_id is None for probe in snapshot.controllers
+    )
+    leader = "no quorum leader" if is_leaderless else "the quorum leader is unknown"
+    return f"{responding} of {total} controllers responding, but {leader}"

@@ -66,11 +66,12 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         build = _authentication_problem if fault.is_authentication else _unreachable_listeners_problem
         yield build(snapshot, fault)
         return
-    since, reason = None, "no broker is registered"
+    since, reason, kind = None, "no broker is registered", None
     if snapshot.is_unanswered:
         failure = next(fault for fault in snapshot.faults if (fault.what, fault.where) == NO_BROKER)
         has_responded = SourceName.POLL in snapshot.sources
         since, reason = failure.since if has_responded else None, failure.reason
+        kind = failure.kind
     elif not snapshot.brokers_loaded or any(
         broker.state is not BrokerState.MISSING for broker in snapshot.brokers
     ):
@@ -84,6 +85,7 @@ def check_cluster_unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         effect,
         SuggestedAction.START,
         reason,
+        failure=kind,
     )
 
 

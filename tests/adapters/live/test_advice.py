@@ -90,3 +90,11 @@ def test_zookeeper_has_settings_of_its_own(step: ConnectStep, reason: str, words
     assert sentence.startswith(f"ZooKeeper zk:2181: {step}: {reason}; ")
     assert words in sentence
     assert "security.protocol" not in sentence
+
+
+@pytest.mark.parametrize("step", [ConnectStep.TLS, ConnectStep.SASL])
+def test_a_handshake_timeout_does_not_blame_the_credentials(step: ConnectStep) -> None:
+    message = with_advice(ConnectError("b:9093", step, "no response within 10 s"))
+    assert "network" in message
+    assert "truststore" not in message
+    assert "password" not in message

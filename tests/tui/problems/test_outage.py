@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import NO_BROKER, NO_ZOOKEEPER, ClusterSnapshot, ControllerProbe, ReadFailure
+from ktui.adapters.common.errors import FailureKind
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import plain
@@ -92,3 +93,26 @@ def test_controllers_that_still_answer_are_told_where_no_broker_does() -> None:
     headline, goes_on, *_ = told(replace(small(), faults=(silence,)))
     assert headline == "No broker is responding."
     assert goes_on == "   Working    the controllers: 3 of 3 up, led by 101"
+
+
+@pytest.mark.parametrize(
+    ("kind", "step"),
+    [
+        (FailureKind.TIMEOUT, "check the network"),
+        (FailureKind.OTHER, "check the network"),
+        (FailureKind.REFUSED, "start"),
+    ],
+)
+def test_only_a_refused_connection_shows_that_the_brokers_are_stopped(kind: FailureKind, step: str) -> None:
+    fault = ReadFailure(*NO_BROKER, "failed", NOW - 9, blocks=True, kind=kind)
+    _, _, blocked, following = told(replace(small(), faults=(fault,)))
+    assert following.split(maxsplit=1)[1].startswith(step)
+    assert ("this machine" in blocked) is (kind is not FailureKind.REFUSED)
+
+
+@pytest.mark.parametrize("reason", [None, "the port does not use TLS"])
+def test_a_controller_that_rejects_ktui_does_not_prove_a_lost_quorum(reason: str | None) -> None:
+    fault = ReadFailure(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
+    probe = ControllerProbe(101, "c:1", True, reason=reason)
+    working = told(replace(leaderless(), faults=(fault,), controllers=(probe,)))[1]
+    assert ("no quorum leader" in working) is (reason is None)
