@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from ktui.adapters.records.query_spec import RecordCounts
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.aliases import method_aliases
@@ -227,6 +228,33 @@ class TailSnapshot:
     """In a multi-topic search, one snapshot per topic, without a window. These hold the positions and evidence."""
     hints: tuple[str, ...] = ()
     """Sentences on why the filter may have missed records: undecodable data, encoded keys or a missing field."""
+    groups: RecordCounts | None = None
+    """The result so far, if the spec's query is a count."""
+
+    @property
+    def why_incomplete(self) -> str | None:
+        """Return why the matches may not be all that exist, or None if they are."""
+        topics, counts = self.topics or (self,), self.counts
+        reasons = {
+            "reading stopped before the end": any(
+                each.stopped not in (None, StopReason.END) for each in (self, *topics)
+            ),
+            "an open transaction holds records back": counts.held_back,
+            "records were deleted before they could be read": counts.lost,
+            "some batches could not be read": counts.damaged,
+            "only the key's inferred partition was read": not self.is_complete,
+            "some records were not read or could not be decoded": not all(
+                each.is_read_through for each in topics
+            ),
+        }
+        return next((reason for reason, applies in reasons.items() if applies), None)
+
+    @property
+    def count_qualifier(self) -> str:
+        """Return the words before an incomplete count. Unread records can also replace or delete a key."""
+        if self.why_incomplete is None:
+            return ""
+        return "about " if self.spec.query.latest_per_key else "at least "
 
     @property
     def partitions_read(self) -> tuple[int, ...]:

@@ -11,6 +11,7 @@ from ktui.adapters.common.data_formats import (
     RecordFormats,
 )
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
+from ktui.adapters.records.query_spec import NO_QUERY, RecordQuery
 from ktui.adapters.records.tail_start import LATEST, Start
 from ktui.frozen import frozen
 
@@ -26,6 +27,16 @@ class Isolation(StrEnum):
     """Only committed transactions are shown. Records after an open transaction are held back until it ends."""
     READ_UNCOMMITTED = "read_uncommitted"
     """All records are shown, including those of aborted and open transactions."""
+
+
+class Delivery(StrEnum):
+    """How matches reach the receiver. Merging partitions and parsing records take most of a scan's time."""
+
+    BY_TIME = "by time"
+    UNORDERED = "unordered"
+    """Each batch is delivered at once. A partition's records are still in offset order."""
+    COUNT_ONLY = "count only"
+    """Like UNORDERED, but a batch in which everything matches is only counted."""
 
 
 @frozen
@@ -59,6 +70,9 @@ class TailSpec:
     """A restart counter. Changing it restarts the tail even if the start position is the same."""
     formats: RecordFormats = TEXT_FORMATS
     """The formats in which the filter reads keys and values. They are fixed while a tail runs."""
+    query: RecordQuery = NO_QUERY
+    """The question that `records/queries/` answers about the records. A plain tail ignores it."""
+    delivery: Delivery = Delivery.BY_TIME
 
     def beginning_at(self, start: Start) -> TailSpec:
         """Return a copy of this spec that restarts the tail at `start`, even if the start position is unchanged."""

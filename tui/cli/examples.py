@@ -211,6 +211,8 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui tail orders --key c42 --from -1h -p prod",
         "# Filter on a field of the value",
         "ktui tail orders --where '.amount > 100' --max 20 -p prod",
+        "# Count the last hour's records by a field",
+        "ktui tail orders --from -1h --count-by .status -p prod",
         "# Follow a trace ID across topics",
         "ktui tail 'order*' payments --trace 4bf92f3577b34da6 -p prod",
     ),

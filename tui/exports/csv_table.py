@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from ktui.adapters.common.exact_json import ExactFloat
+
 _FORMULA_PREFIXES: Final = ("=", "+", "-", "@")
 _NEGATIVE_INTEGER: Final = re.compile(r"-[1-9][0-9]{0,18}")
 _NEEDS_QUOTES: Final = frozenset(',"\r\n')
@@ -40,6 +42,8 @@ def _cell_text(value: object) -> str:
             return ""
         case bool():
             return "true" if value else "false"
+        case ExactFloat():
+            return value.text
         case float() if value.is_integer():
             return str(int(value))
         case int() | float():

@@ -180,6 +180,13 @@ class Decoder:
             return False
         return topic not in DECODED_INTERNAL_TOPICS and not self.is_masked(topic, RecordPart.VALUE, headers)
 
+    def shows_stored_json(self, topic: str) -> bool:
+        """Return whether JSON values without an envelope are displayed as stored, whatever their headers are."""
+        has_rules = (
+            self._masks.rules or self.formats.value.is_explicit or self._process(topic, RecordPart.VALUE)
+        )
+        return not has_rules and self.is_plain(topic)
+
     def is_masked(self, topic: str, part: RecordPart, headers: Headers = ()) -> bool:
         """Return whether a mask applies, in which case the raw bytes must not be shown."""
         return bool(self._masks.rules_for(topic, part, headers))

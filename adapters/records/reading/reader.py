@@ -31,9 +31,9 @@ from ktui.adapters.records.decoding.command import DecoderCommandError
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
-from ktui.adapters.records.reading.scan import ScanJob, scan
+from ktui.adapters.records.reading.scan import ScanJob, ScanStep, scan
 from ktui.adapters.records.reading.undecodable import NO_TIME
-from ktui.adapters.records.tail_spec import Isolation
+from ktui.adapters.records.tail_spec import Delivery, Isolation
 
 MAX_WAIT_MS: Final = 500
 FETCH_TIMEOUT_S: Final = 10.0
@@ -402,6 +402,7 @@ class BrokerReader:
         for job in jobs:
             if job.batches[0].has_no_time and context.filter.has_time_range:
                 context.note_once(NO_TIME)
+            job.counts_only = context.spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all
             for step in scan(job, context):
                 if context.generation != generation:
                     return
@@ -411,8 +412,8 @@ class BrokerReader:
                 if step.damage is not None:
                     context.damaged += 1
                     context.note(f"{step.damage[:1].upper()}{step.damage[1:]}.")
-                if step.matched:
-                    context.order.add(job.partition, step.matched)
+                if step.matched or job.counts_only:
+                    await self._pass_on_matches(job, step)
                 if pace.is_over():
                     await asyncio.sleep(pause_s)
                     pace.restart()
@@ -424,3 +425,12 @@ class BrokerReader:
                 if cursor.is_done or (cursor.is_caught_up and context.is_guess_unconfirmed):
                     context.wake.set()
         recycle_buffer(jobs[0].data)
+
+    async def _pass_on_matches(self, job: ScanJob, step: ScanStep) -> None:
+        context = self._context
+        if job.counts_only:
+            context.matched += step.seen
+        elif step.matched and context.spec.delivery is Delivery.BY_TIME:
+            context.order.add(job.partition, step.matched)
+        elif step.matched:
+            await context.deliver(step.matched)

@@ -80,6 +80,8 @@ class ScanJob:
     aborted: AbortedTransactionFilter | None
     """The aborted transactions to hide, or None to show their records."""
     _searches: dict[tuple[bytes, ...], _NeedleSearch] = field(default_factory=dict, init=False)
+    counts_only: bool = field(default=False, init=False)
+    """Whether every record matches and only their number is needed, so that whole batches are not parsed."""
 
     def is_whole(self, batch: RecordBatch) -> bool:
         """Return whether a batch lies entirely within the offset range and has a known record count."""
@@ -166,6 +168,9 @@ def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> It
             f"partition {job.partition}: the batch at offset {batch.base_offset} is corrupt (checksum "
             "mismatch)",
         )
+        return
+    if is_whole and job.counts_only:
+        yield ScanStep(batch.records)
         return
     timestamp_type = _timestamp_type(batch)
     for chunk in iter_record_chunks(job.data, batch, body):

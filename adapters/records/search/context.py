@@ -13,7 +13,7 @@ from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordRece
 from ktui.adapters.records.reading.time_order import MAX_HELD_BYTES, TimestampMerger
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import StopReason, TailCounts, TailProgress, TailSnapshot, TailState
-from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_spec import Delivery, TailSpec
 from ktui.aliases import method_aliases
 
 _MAX_HELD_TOTAL: Final = 4 * MAX_HELD_BYTES
@@ -35,6 +35,8 @@ class SearchContext(TailContext):
         """Create a tail context for each named topic, sharing the search's rate limit."""
         for name in names:
             topic = TailContext(replace(self.spec, topic=name, max_records=None), RecordBuffer(0, None))
+            if self.spec.delivery is not Delivery.BY_TIME:
+                topic.receiver = self.receiver
             topic.found, topic.budget = self.found, self.budget
             topic.confirms_absence = True
             topic.order = TimestampMerger(min(MAX_HELD_BYTES, _MAX_HELD_TOTAL // len(names)))
@@ -87,6 +89,7 @@ class SearchContext(TailContext):
         return replace(
             self.counts(),
             seen=sum(topic.seen for topic in counts),
+            matched=sum(topic.matched for topic in counts),
             behind=sum(topic.behind for topic in counts),
             held_back=sum(topic.held_back for topic in counts),
             lost=sum(topic.lost for topic in counts),

@@ -20,8 +20,11 @@ from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.parser import compile_regex, parse_filter, parse_partition_list
 from ktui.adapters.records.filters.terms import trace_condition
 from ktui.adapters.records.keys import KeyFormat, key_bytes
+from ktui.adapters.records.queries.field_syntax import DEFAULT_FIELDS, parse_fields
+from ktui.adapters.records.query_spec import RecordField, RecordQuery
 from ktui.adapters.records.tail_spec import DEFAULT_BYTES_PER_S, Isolation, TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, LATEST, parse_start
+from ktui.tui.cli.csv_output import require_one_format
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
@@ -116,6 +119,26 @@ _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of t
     is_flag=True,
     help="Print each record as one line of JSON, and a JSON summary to standard error.",
 )
+@click.option("--csv", "as_csv", is_flag=True, help="Print the records or counts as CSV, with a header row.")
+@click.option(
+    "--fields",
+    metavar="FIELD,...",
+    multiple=True,
+    help="Print only these fields: key, value, topic, partition, offset, time, size, header.NAME, or a JSON path "
+    "such as .status.",
+)
+@click.option("--count", is_flag=True, help="Print the number of matching records.")
+@click.option(
+    "--count-by",
+    metavar="FIELD",
+    multiple=True,
+    help="Count the matching records by a field, as in --fields, or by an interval such as time:5m (repeatable).",
+)
+@click.option(
+    "--latest-per-key",
+    is_flag=True,
+    help="Keep the latest record of each key, drop deleted keys, and then apply the filters.",
+)
 @connection_options
 def tail(
     target: ConnectionConfig,
@@ -123,6 +146,11 @@ def tail(
     topics: tuple[str, ...],
     schema_registry: str | None,
     as_json: bool,
+    as_csv: bool = False,
+    fields: tuple[str, ...] = (),
+    count: bool = False,
+    count_by: tuple[str, ...] = (),
+    latest_per_key: bool = False,
     **given: Any,
 ) -> None:
     """Consume and search records.
@@ -137,7 +165,7 @@ def tail(
     partition. Sampling can be wrong, so use --all-partitions to be certain.
     """
     from ktui.adapters.common.decoded_text import TextForm
-    from ktui.tui.cli.records.tail_runner import tail_topic
+    from ktui.tui.cli.records.tail_runner import query_topic, tail_topic
 
     require_address(target)
     if schema_registry:
@@ -145,7 +173,21 @@ def tail(
 
         target = replace(target, schema_registry=validate_registry_url(schema_registry))
     spec = build_tail_spec(topic=",".join(topics), **given)
-    run_command(lambda: tail_topic(target, spec, as_json=as_json, key_form=TextForm.TEXT))
+    require_one_format({"as_csv": as_csv, "as_json": as_json})
+    query = RecordQuery(latest_per_key, _parse_field_options(count_by) if count or count_by else None)
+    if spec.follows and not query.is_plain:
+        raise click.UsageError("--count, --count-by and --latest-per-key need an end, so omit -f (--follow).")
+    if fields and query.count_by is not None:
+        raise click.UsageError("--fields cannot be used with a count. Name the fields with --count-by.")
+    chosen = _parse_field_options(fields) or (DEFAULT_FIELDS if as_csv else ())
+    spec, read = replace(spec, query=query), tail_topic if query.is_plain else query_topic
+    run_command(
+        lambda: read(target, spec, as_json=as_json, key_form=TextForm.TEXT, fields=chosen, as_csv=as_csv)
+    )
+
+
+def _parse_field_options(texts: tuple[str, ...]) -> tuple[RecordField, ...]:
+    return _parse_option(parse_fields, ",".join(texts)) if texts else ()
 
 
 def build_tail_spec(

@@ -23,7 +23,7 @@ def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
         "partitions": len(view.places) if view.places else None,
         "partitioner": evidence.partitioner,
         "samples": evidence.samples,
-        "complete": view.is_complete,
+        "complete": view.is_complete if view.spec.query.is_plain else view.why_incomplete is None,
         "stopped": str(stopped),
         "why_all": evidence.why_all,
         "lost": counts.lost,

@@ -13,6 +13,7 @@ from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager, suppress
 from datetime import UTC
 from functools import partial
+from itertools import islice
 from typing import TYPE_CHECKING, Final, Protocol
 
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -22,9 +23,10 @@ from ktui.adapters.common.data_formats import (
     RecordFormats,
 )
 from ktui.adapters.common.decoded_text import TextForm
-from ktui.adapters.live.broker_lookup import create_broker_lookup
+from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.filters.hints import syntax_hint
+from ktui.adapters.records.query_spec import RecordField
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.start import TailedCluster, stream_tail
@@ -39,14 +41,17 @@ from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records import tail_json, tail_text
 from ktui.tui.exports import record_json
+from ktui.tui.exports.csv_table import csv_line
 from ktui.tui.lists.search_messages import (
     describe_search_estimate,
     describe_search_progress,
     describe_topic_matches,
 )
+from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
+    from ktui.adapters.records.queries.runner import QueryRunner
 
 _POLL_INTERVAL_S: Final = 0.5
 _RECORDS_PER_WRITE: Final = 500
@@ -108,7 +113,7 @@ class SearchProgress:
         """Update the display from a snapshot. Without a filter nothing is shown, because the records themselves
         show progress.
         """
-        if self._is_hidden or view.spec.filter.matches_all:
+        if self._is_hidden or (view.spec.filter.matches_all and view.spec.query.is_plain):
             return
         if not self._is_long and (estimate_text := describe_search_estimate(view)) is not None:
             self._is_long = True
@@ -120,20 +125,23 @@ class SearchProgress:
             )
 
 
-async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool, key_form: TextForm) -> int:
+async def tail_topic(
+    target: ConnectionConfig,
+    spec: TailSpec,
+    *,
+    as_json: bool,
+    key_form: TextForm,
+    fields: Sequence[RecordField] = (),
+    as_csv: bool = False,
+) -> int:
     """Print records until the tail ends, is interrupted or standard output is closed, and return the exit code."""
-    if not as_json:
-        for note in time_range_notes(spec):
-            print_error(f"note: {note}")
-    brokers, is_search = create_broker_lookup(target), is_multi_topic(spec.topic)
-    brokers.pool.shares_connections = True
+    brokers, is_search = _begin(target, spec, as_json=as_json), is_multi_topic(spec.topic)
     engine: ActiveTail | None = None
     output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
     decoder = _create_decoder(target, spec.topic, spec.formats)
     progress = SearchProgress(is_wanted=not as_json)
-    printer = _RecordPrinter(
-        output, _record_formatter(decoder, columns, as_json=as_json, key_form=key_form), decoder
-    )
+    line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
+    printer = _RecordPrinter(output, line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
     try:
         await brokers.find_once()
         async with _open_tail(brokers, spec) as (engine, records), progress.track(engine):
@@ -146,13 +154,14 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
             if stdout_closed.done() and engine.view.stopped is None and engine.state.error is None:
                 return ExitCode.DONE
             stdout_closed.cancel()
+            await printer.finish(engine.view)
     except asyncio.CancelledError:
         if engine is not None:
             if is_search:
                 _set_topic_width(columns, engine)
                 await printer.print_remaining(records)
             records.dropped = engine.state.matched - printer.begun
-            _print_summary(engine, StopReason.INTERRUPT, as_json=as_json)
+            _print_summary(engine.state.view(), StopReason.INTERRUPT, as_json=as_json)
         raise
     finally:
         await brokers.close()
@@ -160,6 +169,69 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
         for hint in tail_text.format_hints(printer.first, decoder):
             print_error(f"note: {hint}")
     return _finish(engine, as_json=as_json)
+
+
+async def query_topic(
+    target: ConnectionConfig,
+    spec: TailSpec,
+    *,
+    as_json: bool,
+    key_form: TextForm,
+    fields: Sequence[RecordField] = (),
+    as_csv: bool = False,
+) -> int:
+    """Print a count or the latest record of each key, and return the exit code."""
+    from ktui.adapters.records.queries.runner import QueryRunner
+    from ktui.tui.cli.records.decoding import create_decoder
+
+    brokers, progress = _begin(target, spec, as_json=as_json), SearchProgress(is_wanted=not as_json)
+    decoder = create_decoder(target, spec.formats)
+    columns = tail_text.MultiTopicColumns() if is_multi_topic(spec.topic) else None
+    line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
+    printer = _RecordPrinter(AsyncStdout(), line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
+
+    async def print_records(records: Sequence[Record]) -> None:
+        _set_topic_width(columns, runner)
+        with progress.hidden():
+            await printer.print(records)
+
+    runner = QueryRunner(brokers, spec, decoder, print_records)
+    try:
+        await brokers.find_once()
+        async with progress.track(runner):
+            await runner.run()
+    except asyncio.CancelledError:
+        with suppress(TimeoutError, BrokenPipeError):
+            await asyncio.wait_for(_print_counts(runner, as_json=as_json, as_csv=as_csv), _FLUSH_TIMEOUT_S)
+        _print_summary(runner.view, StopReason.INTERRUPT, as_json=as_json)
+        raise
+    finally:
+        await brokers.close()
+    if spec.query.count_by is None:
+        await printer.finish(runner.view)
+    await _print_counts(runner, as_json=as_json, as_csv=as_csv)
+    return _finish(runner, as_json=as_json)
+
+
+async def _print_counts(runner: QueryRunner, *, as_json: bool, as_csv: bool) -> None:
+    """Print the result if the query is a count, unless it stopped before counting anything."""
+    from ktui.tui.cli.records.tail_counts import count_output
+
+    view = runner.view
+    if view.spec.query.count_by is not None and (view.counts.matched or view.stopped is StopReason.END):
+        pieces = count_output(runner.counts(), view, as_json=as_json, as_csv=as_csv)
+        while text := "".join(islice(pieces, _RECORDS_PER_WRITE)):
+            await AsyncStdout().write_bytes(text.encode("utf-8", "backslashreplace"))
+
+
+def _begin(target: ConnectionConfig, spec: TailSpec, *, as_json: bool) -> BrokerLookup:
+    """Print how the times in the options were interpreted, and return the brokers to read from."""
+    if not as_json:
+        for note in time_range_notes(spec):
+            print_error(f"note: {note}")
+    brokers = create_broker_lookup(target)
+    brokers.pool.shares_connections = True
+    return brokers
 
 
 def _open_tail(
@@ -196,7 +268,9 @@ def _finish(engine: ActiveTail, *, as_json: bool) -> int:
         raise error
     if error is not None and as_json:
         print_error(str(error))
-    _print_summary(engine, stopped, as_json=as_json)
+    _print_summary(
+        engine.state.view() if engine.view.spec.query.is_plain else engine.view, stopped, as_json=as_json
+    )
     if error is not None:
         return exit_code_for(error)
     return ExitCode.REFUSED if stopped is StopReason.DELETED else ExitCode.DONE
@@ -242,8 +316,23 @@ class _RecordPrinter:
         self._decoder = decoder
         self._is_printing = False
         self.first: Record | None = None
+        self._header = ""
         self.begun = 0
         """The number of records passed to standard output. After an interrupt, any later matches count as dropped."""
+
+    def with_fields(self, fields: Sequence[RecordField], *, as_json: bool, as_csv: bool) -> _RecordPrinter:
+        """Print only these fields, if there are any. Return the printer."""
+        if fields:
+            from ktui.tui.cli.records.tail_fields import field_formatter
+
+            self._format_record = field_formatter(fields, self._decoder, as_json=as_json, as_csv=as_csv)
+            self._header = safe(csv_line(field.name for field in fields)) + "\n" if as_csv else ""
+        return self
+
+    async def finish(self, view: TailSnapshot) -> None:
+        """Print the CSV header of an empty result."""
+        if self._header and view.stopped is StopReason.END:
+            await self._output.write_bytes(self._header.encode())
 
     async def print(self, records: Sequence[Record]) -> None:
         """Decode, format and write the records in batches."""
@@ -257,6 +346,7 @@ class _RecordPrinter:
                 if self._decoder.command_error is not None:
                     raise self._decoder.command_error
             data = "".join(map(self._format_record, batch)).encode("utf-8", "surrogateescape")
+            data, self._header = self._header.encode() + data, ""
             self.begun += len(batch)
             await self._output.write_bytes(data)
         self._is_printing = False
@@ -274,9 +364,8 @@ class _RecordPrinter:
                     await self.print(batch)
 
 
-def _print_summary(engine: ActiveTail, stopped: StopReason, *, as_json: bool) -> None:
+def _print_summary(view: TailSnapshot, stopped: StopReason, *, as_json: bool) -> None:
     """Print the tail's notes and summary to standard error, as text or JSON."""
-    view = engine.state.view()
     if as_json:
         write_error(json.dumps(tail_json.summary_document(view, stopped)) + "\n")
         return
@@ -286,6 +375,8 @@ def _print_summary(engine: ActiveTail, stopped: StopReason, *, as_json: bool) ->
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
     for hint in filter(None, (*view.hints, filter_hint)):
         print_error(f"note: {hint}")
+    if not view.spec.query.is_plain and view.why_incomplete:
+        print_error(f"note: The result is incomplete, because {view.why_incomplete}.")
     if (found := describe_topic_matches(view)) is not None:
         print_error(found)
     print_error(tail_text.tail_summary(view, stopped))

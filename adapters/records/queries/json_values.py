@@ -1,0 +1,85 @@
+"""Parses many JSON documents quickly, and selects their fields without changing any number.
+
+A float is held as the bytes of its text. Unlike `ExactFloat`, that needs no Python call for each number.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Sequence
+from json.encoder import encode_basestring
+from operator import itemgetter
+from typing import Any, Final
+
+from ktui.adapters.parsing.json_fields import ABSENT, FieldPath
+from ktui.adapters.records.query_spec import Absence, FieldValue
+
+Selected = FieldValue | tuple[str, ...]
+"""The value of a field in one record, or its values if it has several."""
+_DECODER: Final = json.JSONDecoder(parse_float=str.encode, parse_constant=str)
+
+
+def parse_document(data: bytes | str | None) -> object:
+    """Parse a record's value, or return the `Absence` that says why it has no fields."""
+    if data is None:
+        return Absence.TOMBSTONE
+    try:
+        return _DECODER.decode(data if isinstance(data, str) else data.decode(json.detect_encoding(data)))
+    except (ValueError, RecursionError):
+        return Absence.UNDECODABLE if data else Absence.MISSING
+
+
+def parse_documents(values: Iterable[bytes | None]) -> list[object]:
+    """Apply `parse_document` to each value, with a shortcut for UTF-8 without surrounding whitespace."""
+    documents, decode = [], _DECODER.raw_decode
+    for value in values:
+        try:
+            text = (value or b"").decode()
+            document, end = decode(text)
+            documents.append(document if end == len(text) else parse_document(text))
+        except (ValueError, RecursionError):
+            documents.append(parse_document(value))
+    return documents
+
+
+def select(path: FieldPath, document: object) -> Selected:
+    """Return what a path selects in a result of `parse_document`."""
+    if isinstance(document, Absence):
+        return document
+    try:
+        return one_or_many([_dump(value) for value in path.select(document) if value is not ABSENT])
+    except RecursionError:
+        return Absence.UNDECODABLE
+
+
+def select_all(path: FieldPath, documents: Sequence[object]) -> Sequence[Selected]:
+    """Apply `select` to each document, with a shortcut for a field that all of them have."""
+    if path.steps and all(isinstance(step, str) for step in path.steps):
+        values: Iterable[Any] = documents
+        for step in path.steps:
+            values = map(itemgetter(step), values)
+        try:
+            return [encode_basestring(value) if type(value) is str else _dump(value) for value in values]
+        except (KeyError, TypeError, RecursionError):
+            pass
+    return [select(path, document) for document in documents]
+
+
+def one_or_many(values: Sequence[str]) -> Selected:
+    """Return the only value, all values, or MISSING."""
+    return values[0] if len(values) == 1 else tuple(values) or Absence.MISSING
+
+
+def _dump(value: object) -> str:
+    match value:
+        case str():
+            return encode_basestring(value)
+        case bytes():
+            return value.decode()
+        case int():
+            return str(value).lower()
+        case dict():
+            return "{" + ",".join([f"{_dump(name)}:{_dump(item)}" for name, item in value.items()]) + "}"
+        case list():
+            return "[" + ",".join([_dump(item) for item in value]) + "]"
+    return "null"

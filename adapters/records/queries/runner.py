@@ -1,0 +1,258 @@
+"""Runs a tail or a search, and passes its records through the steps of a `RecordQuery`.
+
+The steps are: the latest record of each key, the filter, the selected group, and then the counter or the output.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.parsing.json_fields import EvaluationPendingError
+from ktui.adapters.parsing.safe_regex import RegexTimeoutError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.conditions import KEY_CONDITIONS
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.queries.counter import GroupCounter
+from ktui.adapters.records.queries.field_reader import FieldReader
+from ktui.adapters.records.queries.latest import LatestRecords
+from ktui.adapters.records.query_spec import RecordCounts
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.engine import TailEngine
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.reading.start import (
+    TailedCluster,
+    create_topic_lookup,
+    make_filter_adapter,
+    registry_for,
+    with_rack,
+)
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.context import SearchContext
+from ktui.adapters.records.search.start import Search
+from ktui.adapters.records.search.topics import is_multi_topic
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
+from ktui.adapters.records.tail_spec import Delivery, TailSpec
+
+Output = Callable[[Sequence[Record]], Awaitable[None]]
+_BATCH_RECORDS: Final = 500
+_BATCH_BYTES: Final = 1 << 20
+
+
+class _Forwarder(RecordQueue):
+    """A receiver that retains nothing, and passes on one batch at a time although each broker has its own reader."""
+
+    def __init__(self, output: Output) -> None:
+        super().__init__()
+        self._output, self._lock = output, asyncio.Lock()
+
+    async def take(self, records: Sequence[Record]) -> None:
+        async with self._lock:
+            await self._output(records)
+
+
+class QueryRunner:
+    """A single run of `spec.query`. Unless it counts, the resulting records go to `output`."""
+
+    def __init__(self, cluster: TailedCluster, spec: TailSpec, decoder: Decoder, output: Output) -> None:
+        query = spec.query
+        self._cluster, self._spec, self._output = cluster, spec, output
+        context = SearchContext if is_multi_topic(spec.topic) else TailContext
+        self.state = context(with_rack(_scan_spec(spec), cluster.target), _Forwarder(self._receive))
+        self._registry = registry_for(cluster.target)
+        self._fields = FieldReader(query.count_by or (), decoder)
+        self._group_fields = FieldReader([field for field, _ in query.group], decoder)
+        self._counter = GroupCounter(query.count_by or ())
+        self._latest = LatestRecords(keeps_records=not _is_total(spec)) if query.latest_per_key else None
+        self._filters: dict[str, Filter] = {}
+        self._selects = query.latest_per_key or bool(query.group)
+        self._matches: Counter[str] = Counter()
+        """The number of results in each topic, if they are only some of the scan's matches."""
+        self._hints: tuple[str, ...] = ()
+        self._error: Exception | None = None
+        self._has_ended = False
+
+    async def run(self) -> None:
+        """Run the query to its end. Raises the error of a step, whereas a read error is left in `state`."""
+        try:
+            await self._scan()
+            if self._error is not None:
+                raise self._error
+            # After a partial read, any record could have been replaced.
+            if self._latest is not None and self.state.stopped is StopReason.END:
+                await self._emit_latest(self._latest)
+        except asyncio.CancelledError:
+            self._end_early(StopReason.INTERRUPT, "Reading was stopped.")
+            raise
+        except Exception as error:
+            self._end_early(StopReason.FAILED, str(error))
+            raise
+        finally:
+            self._has_ended, self._latest = True, None
+
+    def _end_early(self, reason: StopReason, message: str) -> None:
+        """Set why the query ended, even if its scan has already reached the end."""
+        self.state.stopped, self.state.sentence = reason, message
+
+    async def _scan(self) -> None:
+        context, cluster = self.state, self._cluster
+        if isinstance(context, SearchContext):
+            await Search(cluster, context, lambda _: None).run()
+            return
+        adapt = make_filter_adapter(self._registry, context, cluster.target)
+        context.spec = replace(context.spec, filter=adapt(context.filter))
+        pool = cluster.pool.sibling()
+        try:
+            await TailEngine(context, pool, create_topic_lookup(pool, cluster, context.spec.topic)).run()
+        finally:
+            await pool.close()
+
+    def topic_context(self, topic: str) -> TailContext:
+        """Return the state of one of the topics that are read."""
+        return self.state.topics[topic] if isinstance(self.state, SearchContext) else self.state
+
+    async def _receive(self, records: Sequence[Record]) -> None:
+        if self._error is not None:
+            return
+        try:
+            await (self._emit(records) if self._latest is None else self._retain(self._latest, records))
+        except (AdapterError, OSError, RegexTimeoutError) as error:
+            # `run` raises it, because a broker's reader would take it for a failed fetch.
+            self._error = AdapterError(str(error)) if isinstance(error, RegexTimeoutError) else error
+            self.state.finish(StopReason.FAILED, str(error))
+
+    async def _retain(self, latest: LatestRecords, records: Sequence[Record]) -> None:
+        """Test the records of one partition, and let each replace the previous record of its key."""
+        wanted = self._filter_for(records[0].topic)
+        for index, record in enumerate(records):
+            while True:
+                try:
+                    latest.add(record, is_match=record.value is not None and wanted.holds(record))
+                    break
+                except EvaluationPendingError as pending:
+                    matcher = wanted.interpreter
+                    await (matcher.prefetch(records[index:], pending) if matcher else pending).over()
+
+    def _filter_for(self, topic: str) -> Filter:
+        """Return the conditions that the scan must not apply, because they would reveal replaced records."""
+        if topic not in self._filters:
+            rest = tuple(
+                each for each in self._spec.filter.conditions if not isinstance(each, KEY_CONDITIONS)
+            )
+            adapt = make_filter_adapter(self._registry, self.topic_context(topic), self._cluster.target)
+            self._filters[topic] = adapt(Filter(rest))
+        return self._filters[topic]
+
+    async def _emit_latest(self, latest: LatestRecords) -> None:
+        self._hints = tuple(latest.hints())
+        if _is_total(self._spec):
+            self._matches.update(latest.matches)
+            return
+        limit = self._spec.max_records
+        for batch in in_batches(latest):
+            await self._emit(batch if limit is None else batch[: limit - self._matches.total()])
+            if self._matches.total() == limit:
+                self._end_early(StopReason.MAX, f"Stopped after {limit} matching record{'s' * (limit != 1)}.")
+                return
+            await asyncio.sleep(0)
+
+    async def _emit(self, records: Sequence[Record]) -> None:
+        query = self._spec.query
+        if query.group:
+            records = await self._select_group(records)
+        if self._selects:
+            self._matches.update(record.topic for record in records)
+        if query.count_by is None:
+            await self._output(records)
+        elif query.count_by:
+            for start in range(0, len(records), _BATCH_RECORDS):
+                self._counter.add(await self._fields.rows(records[start : start + _BATCH_RECORDS]))
+
+    async def _select_group(self, records: Sequence[Record]) -> list[Record]:
+        return [
+            record
+            for batch in in_batches(records)
+            for record, row in zip(batch, await self._group_fields.rows(batch), strict=True)
+            if all(
+                wanted in value if isinstance(value, tuple) else wanted == value
+                for (_, wanted), value in zip(self._spec.query.group, row, strict=True)
+            )
+        ]
+
+    def counts(self) -> RecordCounts:
+        """Return the counts so far."""
+        return self._counter.result() if self._spec.query.count_by else RecordCounts(self.view.counts.matched)
+
+    @property
+    def view(self) -> TailSnapshot:
+        """Return a snapshot in which the query's results take the place of the scan's matches."""
+        view = self.state.view()
+        if self._selects:
+            view = self._with_results(view)
+        return replace(
+            view,
+            spec=replace(view.spec, filter=self._spec.filter),
+            state=TailState.ENDED if self._has_ended else TailState.READING if view.stopped else view.state,
+            hints=(*self._hints, *self._counter.hints(), *view.hints),
+        )
+
+    def _with_results(self, view: TailSnapshot) -> TailSnapshot:
+        names = [topic.spec.topic for topic in view.topics or (view,)]
+        matched = sum(self._matches[name] for name in names)
+        matchers = [
+            matcher
+            for name in names
+            if name in self._filters and (matcher := self._filters[name].interpreter)
+        ]
+        hints = [hint for matcher in matchers for hint in matcher.explain(has_matches=bool(matched))]
+        is_final = not self._spec.query.latest_per_key or (
+            self._has_ended and self.state.stopped is StopReason.END
+        )
+        return replace(
+            view,
+            counts=replace(view.counts, matched=matched),
+            topics=tuple(map(self._with_results, view.topics)),
+            hints=tuple(dict.fromkeys((*view.hints, *hints))),
+            is_read_through=is_final
+            and view.is_read_through
+            and all(each.is_conclusive for each in matchers),
+        )
+
+
+def in_batches(records: Iterable[Record]) -> Iterator[list[Record]]:
+    """Yield the records in lists that are small enough to decode at once."""
+    batch, size = [], 0
+    for record in records:
+        batch.append(record)
+        size += len(record.value or b"")
+        if len(batch) == _BATCH_RECORDS or size >= _BATCH_BYTES:
+            yield batch
+            batch, size = [], 0
+    if batch:
+        yield batch
+
+
+def _is_total(spec: TailSpec) -> bool:
+    """Return whether only the number of matches is needed, and not the records."""
+    return spec.query.count_by == () and not spec.query.group and spec.max_records is None
+
+
+def _scan_spec(spec: TailSpec) -> TailSpec:
+    """Return the spec of the scan that feeds a query."""
+    query = spec.query
+    if query.latest_per_key:
+        by_key = tuple(each for each in spec.filter.conditions if isinstance(each, KEY_CONDITIONS))
+        spec = replace(
+            spec,
+            filter=Filter(by_key, spec.filter.partitions),
+            follows=False,
+            max_records=None,
+            delivery=Delivery.UNORDERED,
+        )
+    elif query.count_by is not None and spec.max_records is None:
+        spec = replace(spec, delivery=Delivery.COUNT_ONLY if _is_total(spec) else Delivery.UNORDERED)
+    return spec if query.is_plain else replace(spec, reads_all_partitions=True)
