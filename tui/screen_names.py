@@ -32,6 +32,7 @@ class ScreenName(StrEnum):
     USERS = "users"
     QUOTAS = "quotas"
     TAIL = "tail"
+    RECORD_COUNTS = "record-counts"
     CONNECTORS = "connectors"
     CONNECTOR = "connector"
     SCHEMAS = "schemas"

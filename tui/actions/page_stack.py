@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import field
+from typing import TYPE_CHECKING
 
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.screen_names import ScreenName
+
+if TYPE_CHECKING:
+    from ktui.adapters.records.tail_spec import TailSpec
 
 __all__ = ("Location", "PageStack", "ScreenName")
 
@@ -24,6 +28,8 @@ class Location:
     """
     partition: int | None = field(default=None, compare=False)
     """The partition to select when a topic opens."""
+    tail: TailSpec | None = None
+    """The records to count, or those of one row of a count."""
 
 
 @method_aliases(has_way_back="can_go_back")

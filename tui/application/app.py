@@ -334,6 +334,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     async def action_run(self, name: str) -> None:
         """Run the named command in response to its key."""
         self.dismiss_refusals()
+        if name == "scale" and "only-key" in self.pages.view.offered_commands():
+            name = "only-key"  # Records have no sparklines, so the two commands share a key.
         if name == "filter" and not self._has_filter:
             # Open the bar anyway. Otherwise the letters typed next would run as commands.
             self.refuse("This screen has no filter.")
@@ -482,7 +484,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def open_filter(self) -> None:
         """Open the filter bar with the current view's filter text."""
         self._filtered_view = self.pages.view
-        self.filter_bar.open(self._filtered_view.filter_text)
+        self.filter_bar.open(self._filtered_view.filter_prompt())
         self.show_keys()
 
     @on(FilterBar.FilterChanged)
@@ -495,7 +497,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def _handle_filter_closed(self, event: FilterBar.FilterClosed) -> None:
         """Apply the filter if the user accepted it, or clear it otherwise."""
         if self._filtered_view.is_shown and self._has_filter:
-            self._filtered_view.set_filter(event.bar.text if event.kept else "")
+            self._filtered_view.submit_filter(event.bar.text if event.kept else "")
         self.show_keys()
 
     # Notifications

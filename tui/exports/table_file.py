@@ -12,6 +12,7 @@ from pathlib import Path
 from time import perf_counter
 from typing import Final
 
+from ktui.adapters.common.exact_json import ExactFloat
 from ktui.lower_bound import LowerBound
 from ktui.tui.cells.values import Timestamp, cell_value
 from ktui.tui.exports.csv_table import config_csv_value, csv_lines
@@ -43,8 +44,13 @@ def table_lines(rows: RowModel, columns: Sequence[ColumnSpec], file_format: str)
         return
     yield "["
     for number, values in enumerate(records, 1):
-        yield json.dumps(dict(zip(names, values, strict=True))) + ("," if number < rows.count else "")
+        pairs = (f"{json.dumps(name)}: {_to_json(value)}" for name, value in zip(names, values, strict=True))
+        yield f"{{{', '.join(pairs)}}}" + ("," if number < rows.count else "")
     yield "]"
+
+
+def _to_json(value: object) -> str:
+    return value.text if isinstance(value, ExactFloat) else json.dumps(value)
 
 
 def _records(rows: RowModel, columns: Sequence[ColumnSpec]) -> Iterator[list[object]]:

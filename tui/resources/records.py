@@ -61,6 +61,13 @@ def _complete_format(_: object, typed: str) -> tuple[str, ...]:
     return tuple(str(form) for form in DataFormat if form.startswith(typed.lower()))
 
 
+def _complete_field(_: object, typed: str) -> tuple[str, ...]:
+    """Return the example fields for a count that begin with the typed prefix."""
+    return tuple(
+        name for name in ("key", "partition", "time:5m", "time:1h", "topic") if name.startswith(typed)
+    )
+
+
 def _selected_tail_location(view: SelectionSource) -> Location:
     """Return the location of the Records screen for the view's own target, or else for the selected topic."""
     return view.location_for_command("tail-here") or Location(ScreenName.TAIL, view.current_topic())
@@ -87,6 +94,8 @@ RESOURCE_TYPE: Final = ResourceType(
                "kcat, payload, headers, tombstones, filter records, filter by json field, filter by header, "
                "filter by key, search by value, query, jq, decode avro, decode protobuf, deserialize, hex, kafkacat, "
                "consume topic"),
+        Screen("record-counts", "record_counts.view.RecordCountsView", "", "", ("records",), short="counts",
+               argument=Argument("TOPIC"), in_replay=False, under="tail"),
     ),
     (
         Command("tail-here", "t", "tail", "show the records of the selected topic", HelpGroup.MOVING,
@@ -113,6 +122,18 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("value-format", "", "value format", "display and search values in another format", HelpGroup.SHOWING,
                 words=("value-format",), argument=Argument("FORMAT", names=_complete_format), is_local=True,
                 where=_OPEN, keywords="serde, msgpack, messagepack"),
+        Command("count", "number_sign", "count records", "count the matches by .field, key or time:5m",
+                HelpGroup.SHOWING, shown="#", words=("count",), is_local=True, in_replay=False, where=_OPEN,
+                argument=Argument("FIELD", "a field, such as .status, key or time:5m", names=_complete_field),
+                keywords="aggregate, histogram, distinct values, duplicate keys"),
+        Command("latest-per-key", "", "latest per key", "show each key's latest record, or all records",
+                HelpGroup.SHOWING, words=("latest-per-key",), is_local=True, in_replay=False, where=_OPEN,
+                keywords="ktable, deduplicate"),
+        Command("only-key", "", "only this key", "add a filter for the selected record's key (=)", HelpGroup.SHOWING,
+                words=("only-key",), is_local=True, in_replay=False, where=_SELECT),
+        Command("remove-filter", "backspace", "remove filter", "remove the filter that was added last",
+                HelpGroup.SHOWING, shown="bksp", words=("remove-filter",), is_local=True, in_replay=False,
+                where=CommandLocation("tail", "Open a topic and add a filter")),
         Command("find-elsewhere", "F", "trace", "search other topics for this key or trace ID", HelpGroup.MOVING,
                 words=("trace",), is_local=True, in_replay=False, where=_SELECT,
                 keywords="correlation id, trace id, search across topics, search all topics, search multiple topics"),

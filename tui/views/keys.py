@@ -38,7 +38,7 @@ FILTER_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
 )  # fmt: skip
 RECORD_FILTER_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("key=K", "exact key"), ("word", "contains"), (".field > 1", "JSON"), ("partition=0", "(more in help)"),
-    ("esc", "clear"),
+    ("esc", "cancel"),
 )  # fmt: skip
 COMMAND_LINE_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("enter", "run"), ("tab", "complete"), ("↑ ↓", "history"), ("^p", "search commands"), ("esc", "cancel"),

@@ -275,6 +275,14 @@ class View(Vertical):
     def set_filter(self, text: str) -> None:
         """Apply a filter, so that only matching rows are shown."""
 
+    def filter_prompt(self) -> str:
+        """Return the text that the filter bar opens with."""
+        return self.filter_text
+
+    def submit_filter(self, text: str) -> None:
+        """Apply the text of the filter bar, which is empty if the user cancelled it."""
+        self.set_filter(text)
+
     def retain_filter(self, text: str) -> None:
         """Keep a partly typed filter when the user leaves the screen."""
         self.set_filter(text)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import product
@@ -34,16 +35,15 @@ class GroupCounter:
 
     def add(self, rows: Iterable[tuple[Selected, ...]]) -> None:
         """Count one record for each row. Raises ConfigError if the groups exceed the memory limit."""
-        counts = self._counts
-        for row in rows:
-            try:
-                counts[row] += 1
-            except KeyError:
-                self._add_new(row)
-            self._total += 1
+        for row, records in Counter(rows).items():
+            if row in self._counts:
+                self._counts[row] += records
+            else:
+                self._add_new(row, records)
+            self._total += records
 
-    def _add_new(self, row: tuple[Selected, ...]) -> None:
-        """Count a record that starts a group, or that has several values for a field."""
+    def _add_new(self, row: tuple[Selected, ...], records: int) -> None:
+        """Count records that start a group, or that have several values for a field."""
         choices = (dict.fromkeys(value) if isinstance(value, tuple) else (value,) for value in row)
         for index, values in enumerate(product(*choices)):
             self._has_overlap |= index > 0
@@ -56,7 +56,7 @@ class GroupCounter:
                     )
                 self._literals.update(value for value in values if isinstance(value, str) and value[0] != '"')
                 self._has_undecodable |= Absence.UNDECODABLE in values
-            self._counts[values] = self._counts.get(values, 0) + 1
+            self._counts[values] = self._counts.get(values, 0) + records
 
     def hints(self) -> Iterator[str]:
         """Yield what is needed to read the rows correctly."""

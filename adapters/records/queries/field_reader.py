@@ -40,6 +40,10 @@ class FieldReader:
         self.fields = fields
         self._decoder = decoder
         self._has_paths = any(field.path is not None for field in fields)
+        firsts = [next(iter(field.path.steps), None) for field in fields if field.path is not None]
+        names = [name for name in firsts if isinstance(name, str) and name.isidentifier()]
+        self._names = frozenset((*names, "schema")) if names == firsts else None
+        """The top-level fields to parse, or None for all. `schema` reveals Connect's envelope."""
         self._decodes = any(field.source in ("path", "key", "value") for field in fields)
 
     def row(self, record: Record) -> tuple[Selected, ...]:
@@ -75,7 +79,7 @@ class FieldReader:
         values = [raw.value for raw in records.raws]
         if sum(map(len, filter(None, values))) > _MAX_BULK_BYTES:
             return None
-        documents = parse_documents(values)
+        documents = parse_documents(values, self._names)
         if decoder.formats.value is DataFormat.AUTO and not all(
             "schema" not in document if isinstance(document, dict) else document is Absence.TOMBSTONE
             for document in documents

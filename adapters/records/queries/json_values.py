@@ -6,10 +6,11 @@ A float is held as the bytes of its text. Unlike `ExactFloat`, that needs no Pyt
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from functools import lru_cache
 from json.encoder import encode_basestring
 from operator import itemgetter
-from typing import Any, Final
+from typing import Any, Final, TypedDict
 
 from ktui.adapters.parsing.json_fields import ABSENT, FieldPath
 from ktui.adapters.records.query_spec import Absence, FieldValue
@@ -29,17 +30,27 @@ def parse_document(data: bytes | str | None) -> object:
         return Absence.UNDECODABLE if data else Absence.MISSING
 
 
-def parse_documents(values: Iterable[bytes | None]) -> list[object]:
-    """Apply `parse_document` to each value, with a shortcut for UTF-8 without surrounding whitespace."""
-    documents, decode = [], _DECODER.raw_decode
+def parse_documents(values: Sequence[bytes | None], names: frozenset[str] | None) -> list[object]:
+    """Apply `parse_document` to each value. Top-level fields other than `names` may be left out."""
+    documents, decode = [], _fast_decoder(names)
     for value in values:
         try:
-            text = (value or b"").decode()
-            document, end = decode(text)
-            documents.append(document if end == len(text) else parse_document(text))
+            documents.append(
+                decode((value or b"").decode())
+            )  # msgspec does not validate the text that it skips.
         except (ValueError, RecursionError):
             documents.append(parse_document(value))
     return documents
+
+
+@lru_cache(maxsize=16)
+def _fast_decoder(names: frozenset[str] | None) -> Callable[[str], object]:
+    """Return a strict parser that skips unwanted fields, which is several times faster than building them."""
+    from msgspec.json import Decoder
+
+    make_type: Any = TypedDict
+    wanted = Any if names is None else make_type("Fields", dict.fromkeys(names, Any), total=False)
+    return Decoder(wanted, float_hook=str.encode).decode
 
 
 def select(path: FieldPath, document: object) -> Selected:

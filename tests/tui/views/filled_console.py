@@ -46,12 +46,14 @@ from tests.adapters.changes.little_letters import DLQ, with_letters
 from tests.adapters.groups.causes import made_facts
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.clients.dead_letters import spring_headers
+from tests.support.queries import serve_records
 from tests.tui import made_up_groups as groups
 from tests.tui import states
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 from tests.tui.made_up_rates import rates
 from tests.tui.scripted_feed import SilentPool
+from tests.tui.scripted_tail import record
 from tests.tui.views.test_access_views import RULES
 from tests.tui.views.test_group_history import history
 from tests.tui.views.test_may_stop_view import Brokers, quorum_of
@@ -140,6 +142,7 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
         (last_writes, "fetch_last_writes", {"invoices": round(NOW * 1_000) - 30_000, "audit.log": None}),
     ):
         monkeypatch.setattr(module, name, _returning(result))
+    serve_records(monkeypatch, [record(0, b"ann"), record(1, b"ann"), record(2, b"bob")])
     inspection = SimpleNamespace(group="billing", poll=_returning(facts))
     monkeypatch.setattr(causes_view, "GroupInspection", lambda *_, **__: inspection)
     monkeypatch.setattr(upgrade_view, "UpgradeCheck", lambda *_: Check())

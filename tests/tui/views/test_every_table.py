@@ -15,6 +15,7 @@ from typing import Final
 
 import pytest
 
+from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.screens import BY_NAME as SCREENS
@@ -24,6 +25,7 @@ from ktui.tui.exports.table_file import field_name
 from ktui.tui.views.pages import load_view_class
 from ktui.tui.views.tabbed_view import TabbedView
 from ktui.tui.views.table_screen import TableScreen
+from ktui.tui.views.tail.queries import counting_by
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.rows import Row
@@ -48,7 +50,8 @@ ONE_AT_A_TIME: Final = {
 def _table_screens() -> Iterator[object]:
     for name, screen in SCREENS.items():
         if issubclass(load_view_class(name), TableScreen):
-            yield pytest.param(Location(name, SUBJECTS.get(name)), id=name)
+            tail = counting_by(TailSpec("orders"), "key") if name == "record-counts" else None
+            yield pytest.param(Location(name, SUBJECTS.get(name), tail=tail), id=name)
         if screen.choice and issubclass(load_view_class(name, is_choice=True), TableScreen):
             yield pytest.param(Location(name), id=f"{name}-picker")
 

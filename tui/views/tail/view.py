@@ -10,6 +10,7 @@ from textual import on
 from textual.message import Message
 from textual.timer import Timer
 from textual.widget import Widget
+from textual.worker import Worker
 
 from ktui.adapters.common.data_formats import (
     AUTO_FORMATS,
@@ -22,20 +23,22 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.search.topics import is_multi_topic
 from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import Start, parse_start
+from ktui.adapters.records.tail_start import EARLIEST, Start, parse_start
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.resources.records import SelectedRecord
+from ktui.tui.screen_names import ScreenName
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.draw_throttle import DrawThrottle
 from ktui.tui.views.keys import RECORD_FILTER_KEY_HINTS
-from ktui.tui.views.messages import Say
+from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
-from ktui.tui.views.tail.export import export_records
+from ktui.tui.views.tail.filter_stack import FilterStack, key_filter
 from ktui.tui.views.tail.formats import FORMAT_COMMANDS, format_labels, with_format
+from ktui.tui.views.tail.queries import QueryRun, counting_by, query_labels
 from ktui.tui.views.tail.read_options import (
     create_decoder,
     default_start,
@@ -74,9 +77,10 @@ class TailView(View):
     ABOUT = tail_lines.ABOUT
     FILTER_HINTS = RECORD_FILTER_KEY_HINTS
     KEYS: ClassVar[Mapping[str, str]] = {
-        "filter": "search", "from": "start at", "follow": "follow", "open": "open", "produce": "produce",
-        "tail": "topics", "command": "cmd", "find-elsewhere": "trace", "schema-here": "schema",
-        "all-partitions": "all partitions", "export": "export", "copy": "copy",
+        "filter": "search", "from": "start at", "follow": "follow", "open": "open",
+        "produce": "produce", "tail": "topics", "command": "cmd", "count": "count",
+        "remove-filter": "remove filter", "find-elsewhere": "trace",
+        "schema-here": "schema", "all-partitions": "all partitions", "export": "export", "copy": "copy",
     }  # fmt: skip
 
     class Arrived(Message):
@@ -100,7 +104,13 @@ class TailView(View):
         self._topic = ""
         self._run: TailRun | None = None
         self._tail: TailSnapshot | None = None
-        self._filter_text = ""
+        self._filters = FilterStack()
+        self._filter_draft = ""
+        """The filter that was last rejected or removed, which the filter bar offers for editing."""
+        self._has_chosen_start = False
+        self._suspended: dict[Location, tuple[TailSpec, FilterStack, bool]] = {}
+        """The tails that gave way to the records of a count's row, and that going back restores."""
+        self._export_worker: Worker[None] | None = None
         self._start_location = Location("")
         """The location that the tail was started from.
 
@@ -132,7 +142,7 @@ class TailView(View):
             self._stop_timer.stop()
             self._stop_timer = None
         if place.subject is not None and place != self._start_location:
-            self._open_location(place)
+            self._switch_location(place)
         elif self.away and self._run and self.lines.is_following and can_restart_cheaply(self._run.spec):
             self._start_tail(self._run.spec)
         self._panes.fit(self.app.size)
@@ -159,18 +169,35 @@ class TailView(View):
                 f"Stopped after one minute in the background. Press {self.state.key('follow')} to {action}."
             )
 
+    def _switch_location(self, location: Location) -> None:
+        """Open a location, or restore the tail from which the user went to a count and then to its records."""
+        self._suspended = {place: tail for place, tail in self._suspended.items() if place in self.places}
+        if (suspended := self._suspended.pop(location, None)) is not None:
+            self._show_tail(location, *suspended)
+            self._is_changed_since = True
+            return
+        if location.tail is not None and self._run is not None:
+            self._suspended[self._start_location] = self._run.spec, self._filters, self._has_chosen_start
+        self._open_location(location)
+
     def _open_location(self, location: Location) -> None:
         """Clear the list and start a tail with the topics, filter and start position in `location`."""
-        topic, text = str(location.subject), location.aspect or ""
-        record_filter = self._parse_filter(text)
-        self._topic, self._filter_text = topic, text if record_filter is not None else ""
-        self._start_location, self._is_changed_since = location, False
-        self.decoder.formats = self._formats.get(topic, AUTO_FORMATS)
-        self._list.reset(is_search=is_multi_topic(topic))
-        record_filter = record_filter or MATCH_ALL
-        self.lines.stands_on_first = bool(location.start)
-        start = self._parse_start(location.start) if location.start else default_start(record_filter, topic)
-        self._start_tail(TailSpec(topic, start, record_filter, formats=self.decoder.formats))
+        topic, spec = str(location.subject), location.tail
+        if spec is None:
+            record_filter = self._parse_filter(location.aspect or "") or MATCH_ALL
+            start = (
+                self._parse_start(location.start) if location.start else default_start(record_filter, topic)
+            )
+            spec = TailSpec(topic, start, record_filter, formats=self._formats.get(topic, AUTO_FORMATS))
+        self._show_tail(location, spec, FilterStack().add(spec.filter), bool(location.start))
+
+    def _show_tail(self, location: Location, spec: TailSpec, filters: FilterStack, has_start: bool) -> None:
+        self._topic, self._filters, self._has_chosen_start = spec.topic, filters, has_start
+        self._start_location, self._is_changed_since, self._filter_draft = location, False, ""
+        self.decoder.formats = spec.formats
+        self._list.reset(is_search=is_multi_topic(spec.topic))
+        self.lines.stands_on_first = bool(location.start) and location.tail is None
+        self._start_tail(spec)
 
     def _parse_start(self, text: str) -> Start:
         """Parse a start position relative to the current time. Raises `ValueError` if it is invalid."""
@@ -183,7 +210,7 @@ class TailView(View):
         self.away = None
         self._tail = self._list.revision = self._list.in_full = None
         self.lines.empty_text = "Reading…"
-        self._run = TailRun(self.state.feed, spec, lambda run: self.post_message(self.Arrived(run)))
+        self._run = QueryRun(self.state, spec, lambda run: self.post_message(self.Arrived(run)))
         self._update_footer()
 
     def _parse_filter(self, text: str) -> Filter | None:
@@ -276,7 +303,9 @@ class TailView(View):
 
     def title(self) -> Line:
         masked = any(self.decoder.is_masked(self.current_topic() or "", part) for part in RecordPart)
-        title = tail_lines.title(self._topic, self._tail, self._filter_text, is_masked=masked)
+        title = tail_lines.title(self._topic, self._tail, self._filters.label, is_masked=masked)
+        if self._run is not None:
+            title = (title[0], *query_labels(self._run.spec.query), *title[1:])
         formats = format_labels(EMPTY_WINDOW if self._tail is None else self._tail.window, self.decoder)
         return (*title, *search_lines.search_scope_title(self._tail), *formats)
 
@@ -298,10 +327,21 @@ class TailView(View):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the tail's state and the selected record."""
-        offered = {"follow", "filter", "from", "budget", "export", *FORMAT_COMMANDS}
+        offered = {
+            "follow",
+            "filter",
+            "from",
+            "budget",
+            "export",
+            "count",
+            "latest-per-key",
+            *FORMAT_COMMANDS,
+        }
+        if self._filters.filters:
+            offered.add("remove-filter")
         if self.lines.cursor is not None:
-            offered |= {"open", "copy", "find-elsewhere", "send-again"}
-        if self._tail is not None and self._tail.state is not TailState.ENDED:
+            offered |= {"open", "copy", "find-elsewhere", "send-again", "only-key"}
+        if self._is_exporting or (self._tail is not None and self._tail.state is not TailState.ENDED):
             offered.add("stop-reading")
         if self.location_for_command("schema-here") is not None:
             offered.add("schema-here")
@@ -313,6 +353,16 @@ class TailView(View):
         match name:
             case "follow":
                 self._toggle_following()
+            case "remove-filter" if self._filters.filters:
+                self._filter_draft, self._filter_error = self._filters.filters[-1].text, ""
+                self._apply_filters(FilterStack(self._filters.filters[:-1]))
+            case "only-key" if (record := self._selected_record()) is not None:
+                self.submit_filter(key_filter(record, self.decoder))
+            case "latest-per-key" if self._run is not None:
+                self._toggle_latest_per_key(self._run.spec)
+            case "stop-reading" if self._is_exporting:
+                self.workers.cancel_group(self, "export")
+                self.post_message(Say("The export was cancelled."))
             case "stop-reading" if self._run is not None:
                 self._run.stop()
                 self._is_changed_since = True
@@ -326,11 +376,19 @@ class TailView(View):
             case "all-partitions" if self._run is not None and self._tail is not None:
                 reads_all = not self._tail.spec.reads_all_partitions
                 self._run.update_spec(replace(self._run.spec, reads_all_partitions=reads_all))
-            case "export" if self._tail is not None:
-                self.run_worker(self._export(self._tail), group="export", exclusive=True, exit_on_error=False)
+            case "export":
+                self.export_table(self._topic, "json")
+
+    def _toggle_latest_per_key(self, spec: TailSpec) -> None:
+        is_on = not spec.query.latest_per_key
+        if not self._has_chosen_start:
+            spec = replace(spec, start=EARLIEST if is_on else default_start(spec.filter, spec.topic))
+        self._is_changed_since = True
+        self._list.reset(is_search=is_multi_topic(self._topic))
+        self._start_tail(replace(spec, query=replace(spec.query, latest_per_key=is_on)))
 
     def run_with_argument(self, name: str, argument: str) -> str:
-        """Change the start position, a format or the rate limit, and return a confirmation.
+        """Open a count or change the start position, a format or the rate limit, and return a confirmation.
 
         Raises `CommandError` if no topic is open or the argument is invalid.
         """
@@ -338,13 +396,19 @@ class TailView(View):
             raise CommandError("No topic is open.")
         if name in FORMAT_COMMANDS:
             return self._set_format(self._run.spec, FORMAT_COMMANDS[name], argument)
+        if name == "count":
+            # The last few records, with which a tail opens, would make a misleading count.
+            spec = counting_by(self._run.spec, argument)
+            spec = spec if self._has_chosen_start else replace(spec, start=EARLIEST)
+            self.post_message(Navigate(Location(ScreenName.RECORD_COUNTS, self._topic, tail=spec)))
+            return f"Counting from {spec.start}."
         if name == "from":
             try:
                 start = self._parse_start(argument)
             except ValueError as error:
                 raise CommandError(str(error)) from None
             self.lines.follow()
-            self.away = None
+            self.away, self._has_chosen_start = None, True
             self._run.update_spec(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
         return self._set_rate_limit(parse_rate_limit(argument))
@@ -373,7 +437,8 @@ class TailView(View):
         """Toggle following new records, or resume a tail that was stopped in the background."""
         snapshot, run = self._tail, self._run
         if self.away is not None and snapshot is not None and run is not None:
-            self._start_tail(replace(run.spec, start=resume_position(snapshot)))
+            start = run.spec.start if run.spec.query.latest_per_key else resume_position(snapshot)
+            self._start_tail(replace(run.spec, start=start))
             self.lines.follow()
         elif self.lines.is_following:
             self._list.stop_following(snapshot)
@@ -408,7 +473,10 @@ class TailView(View):
 
     @property
     def filter_text(self) -> str:
-        return self._filter_text
+        return self._filters.combined.text
+
+    def filter_prompt(self) -> str:
+        return self._filter_draft
 
     def preview_filter(self, text: str) -> None:
         """Validate a filter while it is being typed and show any error, without applying it."""
@@ -416,11 +484,26 @@ class TailView(View):
         self.show_title()
 
     def set_filter(self, text: str) -> None:
-        """Apply a filter to the running tail if it is valid and has changed."""
+        """Replace all filters with one, if it is valid."""
         record_filter = self._parse_filter(text)
-        if record_filter is not None and text != self._filter_text and self._run is not None:
-            self._filter_text, self._is_changed_since = text, True
-            self._run.update_spec(with_filter(self._run.spec, record_filter))
+        self._apply_filters(self._filters if record_filter is None else FilterStack().add(record_filter))
+
+    def submit_filter(self, text: str) -> None:
+        """Add a filter to the others if it is valid, or else keep it for editing."""
+        record_filter = self._parse_filter(text)
+        self._filter_draft = text if record_filter is None else ""
+        self._apply_filters(self._filters.add(record_filter or MATCH_ALL))
+
+    def retain_filter(self, text: str) -> None:
+        self.submit_filter(text)
+
+    def _apply_filters(self, filters: FilterStack) -> None:
+        if filters.label != self._filters.label and self._run is not None:
+            self._filters, self._is_changed_since = filters, True
+            spec, wanted = self._run.spec, filters.combined
+            self._run.update_spec(
+                with_filter(spec, wanted) if spec.query.is_plain else replace(spec, filter=wanted)
+            )
         super().update_view()
 
     # Records
@@ -466,8 +549,22 @@ class TailView(View):
             self.post_message(Say(tail_lines.TOO_LARGE))
         return None
 
-    async def _export(self, snapshot: TailSnapshot) -> None:
-        """Export the listed records to a file and report the result."""
-        self.post_message(
-            Say(await export_records(snapshot.window, self._topic, self.decoder, self.state.now()))
-        )
+    @property
+    def _is_exporting(self) -> bool:
+        return self._export_worker is not None and not self._export_worker.is_finished
+
+    def export_table(self, name: str, file_format: str) -> bool:
+        """Start exporting all matches as CSV or JSON Lines. Raises `CommandError` during another export."""
+        if self._run is None or self._tail is None:
+            return False
+        if self._is_exporting:
+            raise CommandError(f"An export is running. Press {self.state.key('stop-reading')} to cancel it.")
+        export = self._export(self._run.spec, self._tail, as_csv=file_format == "csv")
+        self._export_worker = self.run_worker(export, group="export", exit_on_error=False)
+        return True
+
+    async def _export(self, spec: TailSpec, snapshot: TailSnapshot, *, as_csv: bool) -> None:
+        from ktui.tui.views.tail.export_matches import export_matches
+
+        self.post_message(Say(f"Exporting all matches. Press {self.state.key('stop-reading')} to cancel."))
+        self.post_message(Say(await export_matches(self.state, spec, snapshot, as_csv=as_csv)))

@@ -1,0 +1,108 @@
+"""Fields, counts and the latest record per key."""
+
+from __future__ import annotations
+
+import json
+import random
+
+import pytest
+
+from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS, RecordFormats
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.masking import MASK, MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.lazy_records import LazyRecords
+from ktui.adapters.records.queries import counter, latest
+from ktui.adapters.records.queries.field_reader import FieldReader
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.query_spec import Absence, RecordCounts
+from ktui.adapters.records.record import Record, TimestampType
+from tests.tui.scripted_tail import record
+
+VALUES = [
+    b'{"a":123456789012345678901234567890,"b":{"c":0.10000000000000000001}}',
+    b'{"a":19999999999999999999,"b":[{"c":-9999999999999999999},{"c":1e999}]}',
+    b'\xef\xbb\xbf {"\\u0061":"\\ud800\\u00e9","b":NaN}\n',
+    b'{"a":true,"a":null,"z":"\xc3\xa9"}',
+    b'{"schema":null,"payload":{"a":1}}',
+    b'[{"a":1}]',
+    b"\x81\xa1a\x01",
+    b"",
+]
+
+
+async def count(text: str, records: list[Record]) -> RecordCounts:
+    fields = parse_fields(text)
+    groups = counter.GroupCounter(fields)
+    groups.add(await FieldReader(fields, Decoder()).rows(records))
+    return groups.result()
+
+
+@pytest.mark.parametrize(
+    "text", ["", "status", "key,", "time:0s", "time:5", "time:x", "header.", ".a[", ".a=1"]
+)
+def test_invalid_fields_are_rejected(text: str) -> None:
+    with pytest.raises(ValueError, match=r"unknown|invalid|expected"):
+        parse_fields(text)
+
+
+def test_a_quoted_name_can_contain_separators() -> None:
+    assert [field.name for field in parse_fields('KEY, .["a, b"] .c,time')] == [
+        "KEY",
+        '.["a, b"]',
+        ".c",
+        "time",
+    ]
+
+
+@pytest.mark.parametrize("formats", [TEXT_FORMATS, AUTO_FORMATS])
+@pytest.mark.parametrize("fields", [".a,.b.c", "..c,.", ".payload.a"])
+async def test_batches_are_read_like_single_records(fields: str, formats: RecordFormats) -> None:
+    rng, reader = random.Random(7), FieldReader(parse_fields(fields), Decoder(formats=formats))
+    damaged = [value.replace(bytes([rng.choice(value)]), rng.randbytes(1), 1) for value in VALUES[:-1] * 100]
+    for value in (None, *VALUES, *damaged):
+        one = record(0, value=value)
+        batch = LazyRecords("orders", 0, TimestampType.CREATE, [one])
+        assert list(await reader.rows(batch)) == [reader.row(one)], value
+
+
+@pytest.mark.parametrize("mask", [None, ".card", ".card.number"])
+def test_masks_hold_inside_an_envelope(mask: str | None) -> None:
+    decoder = Decoder(masks=Masks((MaskRule("orders", mask),)), formats=AUTO_FORMATS)
+    reader = FieldReader(parse_fields(".card.number,.payload.card.number,.card,value"), decoder)
+    row = reader.row(record(0, value=b'{"schema":null,"payload":{"card":{"number":"4111"}}}'))
+    assert json.loads(str(row[0])) == json.loads(str(row[1])) == MASK
+    assert "4111" not in str(row)
+
+
+async def test_a_record_counts_once_for_each_distinct_value() -> None:
+    counts = await count(".[]", [record(0, value=value) for value in (b"[1,1,2]", b"[1]", b"[]")])
+    assert counts.total == 3
+    assert {group.values[0]: group.records for group in counts.groups} == {"1": 2, "2": 1, Absence.MISSING: 1}
+
+
+async def test_empty_intervals_are_listed_or_collapsed() -> None:
+    counts = await count(
+        "time:1s", [record(0, at=at) for at in (10**12 + 3_000, -1, 5, 10**12, 10**12 + 999)]
+    )
+    rows = [(group.records, group.intervals) for group in counts.groups]
+    assert rows == [(1, 1), (0, 10**9 - 1), (2, 1), (0, 1), (0, 1), (1, 1), (1, 1)]
+    assert counts.groups[2].values == ('"2001-09-09T01:46:40.000Z"',)
+
+
+async def test_one_record_cannot_exceed_the_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(counter, "MAX_GROUP_BYTES", 10_000)
+    value = json.dumps(dict.fromkeys("abc", tuple(range(1_000)))).encode()
+    with pytest.raises(ConfigError, match="Too many distinct"):
+        await count(".a[],.b[],.c[]", [record(0, value=value)])
+
+
+def test_only_current_matches_count_against_the_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(latest, "MAX_LATEST_BYTES", 10_000)
+    records = latest.LatestRecords(keeps_records=True)
+    for offset in range(1_000):
+        records.add(record(offset, b"%d" % offset), is_match=False)
+        records.add(record(offset), is_match=True)
+    assert list(records) == [record(999)]
+    with pytest.raises(ConfigError, match="Too many keys"):
+        records.add(record(1_000, value=bytes(10_000)), is_match=True)

@@ -1,0 +1,128 @@
+"""Counting a million JSON records against kcat and jq, and the memory for two million distinct keys."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+import pytest
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.support.clients.independent import Librdkafka
+from tests.support.figures import Report
+
+pytestmark = [
+    pytest.mark.bench,
+    pytest.mark.kraft,
+    pytest.mark.timeout(1200),
+    pytest.mark.skipif(not (shutil.which("kcat") and shutil.which("jq")), reason="needs kcat and jq"),
+]
+RECORDS: Final = 1_000_000
+RUNS: Final = 3
+ORDERS, KEYS = "counts-orders", "counts-keys"
+ORDER: Final = b'c%d\t{"id":%d,"customer":"c%d","status":"%s","amount":%d.50,"note":"nothing that matters"}\n'
+STATUSES: Final = (b"paid", b"paid", b"paid", b"paid", b"open", b"open", b"failed")
+
+
+class Run(NamedTuple):
+    seconds: float
+    cpu_s: float
+    resident_mb: float
+    output: str
+
+    def __str__(self) -> str:
+        return f"{self.seconds:.2f} s, {self.cpu_s:.2f} s of CPU, {self.resident_mb:.0f} MB"
+
+
+@pytest.fixture(scope="module")
+def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path_factory.mktemp("count"), brokers=1, controllers=1)
+    sandbox = Sandbox(spec, is_guarded=True)
+    try:
+        sandbox.up()
+        fill(sandbox.bootstrap_servers)
+        yield sandbox.bootstrap_servers
+    finally:
+        sandbox.down(deletes_data=True)
+
+
+def fill(servers: str) -> None:
+    orders = (ORDER % (n % 1_000, n, n % 1_000, STATUSES[n % 7], n % 500) for n in range(RECORDS))
+    for topic, lines in ((ORDERS, orders), (KEYS, (b"%d\t1\n" % n for n in range(2 * RECORDS)))):
+        Librdkafka(servers).create(topic, 3, 1)
+        with tempfile.TemporaryFile() as file:
+            file.writelines(lines)
+            file.seek(0)
+            command = [
+                "kcat",
+                "-P",
+                "-b",
+                servers,
+                "-t",
+                topic,
+                "-K\t",
+                "-Xlinger.ms=50",
+                "-Xbatch.size=100000",
+            ]
+            subprocess.run([*command, "-Xenable.idempotence=true"], stdin=file, check=True)
+
+
+def measure(command: str) -> Run:
+    began = time.perf_counter()
+    with subprocess.Popen(["sh", "-c", command], stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdout is not None
+        output = process.stdout.read()
+        _, _, usage = os.wait4(process.pid, 0)
+    resident = usage.ru_maxrss * (1 if sys.platform == "darwin" else 1024)
+    return Run(time.perf_counter() - began, usage.ru_utime + usage.ru_stime, resident / 1e6, output)
+
+
+def tail(servers: str, options: str) -> Run:
+    return measure(f"{shlex.quote(sys.executable)} -m ktui tail -b {servers} {options}")
+
+
+@pytest.mark.parametrize(
+    ("options", "pipeline"), [("--count", "wc -l"), ("--count-by .status", "jq -r .status | sort | uniq -c")]
+)
+def test_counting(servers: str, report: Report, options: str, pipeline: str) -> None:
+    kcat = f"kcat -Ceq -b {servers} -t {ORDERS}"
+    # By default, kcat pauses for up to a second whenever its queue is full.
+    tuned = "-Xqueued.min.messages=10000000 -Xqueued.max.messages.kbytes=1000000 -Xfetch.wait.max.ms=10"
+    rounds = [
+        (
+            tail(servers, f"{ORDERS} {options} --csv"),
+            measure(f"{kcat} | {pipeline}"),
+            measure(f"{kcat} {tuned} | {pipeline}"),
+        )
+        for _ in range(RUNS)
+    ]
+    ours, theirs, fastest = map(min, zip(*rounds, strict=True))
+    report(f"ktui tail {options}", str(ours), "no slower than kcat, < 200 MB")
+    report(f"kcat | {pipeline}", str(theirs))
+    report("the same with a 1 GB queue", str(fastest))
+    assert set(ours.output.splitlines()[1:]) == {
+        ",".join(line.split()[::-1]) for line in theirs.output.splitlines()
+    }
+    assert ours.seconds <= theirs.seconds
+    assert max(run.resident_mb for run, _, _ in rounds) < 200
+
+
+def test_two_million_keys(servers: str, report: Report) -> None:
+    groups, latest = (
+        tail(servers, f"{KEYS} --count-by key 2>&1"),
+        tail(servers, f"{KEYS} --latest-per-key --count"),
+    )
+    report("--count-by key, until it is refused", str(groups), "< 200 MB")
+    report("--latest-per-key --count", str(latest), "< 400 MB")
+    assert "Too many distinct values" in groups.output
+    assert int(latest.output) == 2 * RECORDS
+    assert groups.resident_mb < 200
+    assert latest.resident_mb < 400

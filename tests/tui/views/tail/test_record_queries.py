@@ -1,0 +1,76 @@
+"""Accumulated filters, counts, the latest record per key and exports on the Records screen."""
+
+from __future__ import annotations
+
+import csv
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.application.command_line import parse
+from tests.support.queries import serve_records
+from tests.tui.harness import Console
+from tests.tui.scripted_tail import Tails, record
+from tests.tui.views.filled_console import exported_files
+from tests.tui.views.tailing import give, screen_of, tail_of
+
+RECORDS = [record(0, b"a", b'{"n":1}'), record(1, b"b", b'{"n":1}'), record(2, b"a", b'{"n":"1"}')]
+
+
+@pytest.fixture(autouse=True)
+def _records(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    serve_records(monkeypatch, RECORDS)
+    monkeypatch.chdir(tmp_path)
+
+
+async def run(ui: Console, command: str) -> None:
+    ui.feed.cluster.target = ConnectionConfig()
+    await ui.app.dispatch.run_typed(parse(command))
+
+
+def listed(ui: Console) -> list[int]:
+    ui.app.pages.view.update_view()
+    snapshot = getattr(ui.app.pages.view, "_tail", None)
+    return [each.offset for each in snapshot.window] if snapshot else []
+
+
+async def test_filters_accumulate_and_are_removed_one_at_a_time(tails: Tails) -> None:
+    async with tail_of(tails, "tail orders b") as ui:
+        await ui.press("slash", "n", "enter", "slash", "x", "escape")
+        assert "[key=b] [n]" in ui.lines[2]
+        await give(ui, tails.last, RECORDS)
+        await ui.press("equals_sign")
+        assert tails.last.spec.filter.text == "n key=a"
+        await ui.press("backspace")
+        assert tails.last.spec.filter.text == "n"
+        assert screen_of(ui).filter_prompt() == "key=a"
+
+
+async def test_a_row_opens_exactly_its_records_and_going_back_restores_the_tail(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await run(ui, "filter .n")
+        await run(ui, "count .n")
+        await ui.until(lambda: any('"1"' in line and "33.3%" in line for line in ui.lines))
+        await ui.press("enter")
+        await ui.until(lambda: listed(ui) == [0, 1])
+        await ui.press("escape", "escape")
+        await ui.until(lambda: tails.count == 2)
+        assert screen_of(ui).filter_text == tails.last.spec.filter.text == ".n"
+
+
+async def test_the_filter_applies_to_the_latest_records(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await run(ui, "latest-per-key")
+        await ui.until(lambda: listed(ui) == [1, 2])
+        await run(ui, "filter value*=:1")
+        await ui.until(lambda: listed(ui) == [1])
+
+
+async def test_an_export_includes_dropped_records(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, RECORDS[2:], first=2)
+        await run(ui, "export csv")
+        await ui.until(lambda: not screen_of(ui)._is_exporting)
+    rows = csv.DictReader(exported_files("csv")[0].read_text().splitlines())
+    assert [row["value"].encode() for row in rows] == [each.value for each in RECORDS]

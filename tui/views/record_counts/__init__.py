@@ -1,0 +1,1 @@
+"""The screen that counts the records of a tail by their fields."""

@@ -1,0 +1,127 @@
+"""Exports all matches of a tail, and reads them again if the list does not hold them in full."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, TextIO
+
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.queries.field_reader import FieldReader, prepare
+from ktui.adapters.records.queries.field_syntax import DEFAULT_FIELDS
+from ktui.adapters.records.queries.runner import QueryRunner, in_batches
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords, Latest
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.exports.csv_table import csv_line
+from ktui.tui.exports.new_files import open_private
+from ktui.tui.exports.record_fields import fields_csv
+from ktui.tui.exports.record_json import record_line
+from ktui.tui.text.chart_data import file_stem
+from ktui.tui.text.formats import counted
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail.queries import fixed_start
+from ktui.tui.views.tail.read_options import create_decoder
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.connect import LiveCluster
+
+
+class _RecordWriter:
+    """A writer of records as CSV or JSON Lines."""
+
+    def __init__(self, file: TextIO, decoder: Decoder, *, as_csv: bool) -> None:
+        self.decoder, self.count = decoder, 0
+        self._file = file
+        self._fields = FieldReader(DEFAULT_FIELDS, decoder) if as_csv else None
+        if as_csv:
+            file.write(csv_line(field.name for field in DEFAULT_FIELDS) + "\n")
+
+    async def write(self, records: Sequence[Record]) -> None:
+        for batch in in_batches(records):
+            await prepare(self.decoder, batch)
+            await asyncio.to_thread(self._file.write, "".join(map(self._line, batch)))
+            self.count += len(batch)
+
+    def _line(self, record: Record) -> str:
+        if self._fields is None:
+            return record_line(record, self.decoder)
+        return fields_csv(self._fields.row(record)) + "\n"
+
+
+async def export_matches(state: ConsoleState, spec: TailSpec, view: TailSnapshot, *, as_csv: bool) -> str:
+    """Write the matches to a new file on the feed's thread, and return a success or error message."""
+    path = Path(f"{file_stem(spec.topic, state.now())}.{'csv' if as_csv else 'jsonl'}")
+    try:
+        return safe(
+            await asyncio.wrap_future(state.feed.submit(partial(_export, path, state.settings, spec, view)))
+        )
+    except OSError as error:
+        return safe(f"Cannot write {path}: {error.strerror or error}.")
+    except AdapterError as error:
+        return safe(f"Cannot export: {error}")
+
+
+async def _export(
+    path: Path, settings: ConsoleSettings, spec: TailSpec, view: TailSnapshot, cluster: LiveCluster
+) -> str:
+    decoder = create_decoder(settings, lambda: None, spec.formats).for_whole_records()
+    file = await asyncio.to_thread(
+        open, path, "x", encoding="utf-8", errors="backslashreplace", newline="", opener=open_private
+    )
+    try:
+        with file:
+            writer = _RecordWriter(file, decoder, as_csv=path.suffix == ".csv")
+            reason = await _write_matches(writer, cluster, spec, view)
+    except BaseException:
+        await asyncio.to_thread(path.unlink, missing_ok=True)
+        raise
+    warning = f" The export may be incomplete, because {reason}." if reason else ""
+    return f"Written to {Path.cwd()}: {counted(writer.count, 'record')} in {path.name}.{warning}"
+
+
+async def _write_matches(
+    writer: _RecordWriter, cluster: LiveCluster, spec: TailSpec, view: TailSnapshot
+) -> str | None:
+    """Write the matches, and return why some may be missing."""
+    listed = list(view.window)
+    is_cut = any(record.cut for record in listed)
+    # A change of filter resets the number of dropped records. A stopped search keeps its results.
+    is_final = view.stopped is StopReason.INTERRUPT or not (
+        view.filter_revision or view.why_incomplete or view.counts.behind
+    )
+    if is_final and not is_cut and not view.counts.dropped:
+        await writer.write(listed)
+        return view.why_incomplete
+    reason = (
+        "the topic was deleted"
+        if view.stopped is StopReason.DELETED
+        else await _read_again(writer, cluster, spec, view)
+    )
+    if reason and listed and not writer.count:
+        await writer.write(listed)  # The list may be all that is left of these records.
+        return f"{reason}. It has only the listed records{', and long values are truncated' * is_cut}"
+    return reason
+
+
+async def _read_again(
+    writer: _RecordWriter, cluster: LiveCluster, spec: TailSpec, view: TailSnapshot
+) -> str | None:
+    # Start offsets apply to one topic, so a search that began relative to the end is read topic by topic.
+    parts = view.topics if view.topics and isinstance(spec.start, Latest | LastRecords) else (view,)
+    reason = None
+    for part in parts:
+        again = replace(spec, topic=part.spec.topic, start=fixed_start(part), follows=False)
+        runner = QueryRunner(cluster, again, writer.decoder, writer.write)
+        await runner.run()
+        reason = reason or runner.view.why_incomplete
+    if reason is None and writer.count < view.counts.matched:
+        return "some of the matches no longer exist"
+    return reason
