@@ -94,6 +94,10 @@ class Masks:
             content, is_changed = _parse_content(reading.text)
             if not isinstance(content, dict | list):
                 return _mask_whole(reading)
+            if reading.form is TextForm.MSGPACK and any(
+                _lacks_names(content, path) for path in paths if path
+            ):
+                return _mask_whole(reading)
             for path in paths:
                 is_changed |= path is not None and _mask_document(content, path)
             text = dump_exact_json(content) if is_changed else reading.text
@@ -120,6 +124,23 @@ def _parse_content(text: str) -> tuple[Any, bool]:
         return parse_json(text), False
     except DuplicateFieldError:
         return parse_json_last_wins(text), True
+
+
+def _lacks_names(content: Any, steps: Sequence[PathStep]) -> bool:
+    """Return whether a path leads into data without field names, where the masked field could be anywhere.
+
+    Many MessagePack libraries write a struct as an array, or number its fields.
+    """
+    if content is None or not steps:
+        return False
+    first = steps[0].name if isinstance(steps[0], RecursiveStep) else steps[0]
+    if isinstance(content, list):
+        return any(_lacks_names(each, steps if isinstance(first, str) else steps[1:]) for each in content)
+    if not isinstance(content, dict) or (isinstance(first, str) and any(map(str.isdecimal, content))):
+        return True
+    if first == "payload" and first not in content:
+        return _lacks_names(content, steps[1:])
+    return any(_lacks_names(content[key], steps[1:]) for key in _matching_keys(content, first))
 
 
 def _mask_document(content: Any, steps: Sequence[PathStep]) -> bool:

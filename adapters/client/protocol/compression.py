@@ -28,6 +28,7 @@ LZ4: Final = 3
 ZSTD: Final = 4
 _MAX_DEFLATE_RATIO: Final = 1_032
 """The highest compression ratio that deflate can reach."""
+_TYPICAL_RATIO: Final = 32
 _XERIAL: Final = b"\x82SNAPPY\0"
 _XERIAL_HEADER_BYTES: Final = 16
 """The size of the magic, version and minimum version that xerial's snappy-java writes."""
@@ -89,6 +90,11 @@ def decompress_up_to(codec: int, data: bytes, limit: int) -> bytes | None:
     try:
         if max_decompressed_size(codec, view) <= limit:
             return bytes(module.decompress(view))
+        # Clearing a buffer of the full size takes far longer than decompressing a typical value.
+        if (typical := _TYPICAL_RATIO * len(data)) < limit and (
+            content := decompress_up_to(codec, data, typical)
+        ):
+            return content
         buffer = bytearray(limit)
         return bytes(memoryview(buffer)[: module.decompress_into(view, buffer)])
     except (cramjam.DecompressionError, struct.error, LookupError) as error:

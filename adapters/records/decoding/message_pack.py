@@ -12,6 +12,10 @@ import msgpack
 def msgpack_to_json(data: bytes) -> str:
     """Return one MessagePack value as JSON. Raises ValueError if the data is anything else."""
     try:
+        # Unpacking allocates the length that each nested array claims, so first check that the elements exist.
+        validator = msgpack.Unpacker(max_buffer_size=len(data))
+        validator.feed(data)
+        validator.skip()
         content = _to_json(msgpack.unpackb(data, strict_map_key=False, use_list=False))
         return json.dumps(content, ensure_ascii=False, separators=(",", ":"))
     except (ValueError, TypeError, OverflowError, RecursionError, msgpack.UnpackException):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import json
 import struct
+import tracemalloc
 from random import Random
 
 import cramjam
@@ -101,3 +102,35 @@ async def test_a_stated_format_wins_over_a_schema_prefix_and_large_avro_is_decod
         assert '  987654321  Scan {"body":"xx' in tail_text.record_line(each, 200, decoder)
         run = await search("key=987654321 and .body", [each], decoder.formats, target)
         assert (offsets(run), run.view().notes) == ([0], ())
+
+
+@pytest.mark.parametrize("path", [".card.number", ".payload.card.number"])
+@pytest.mark.parametrize(
+    "content",
+    [
+        [7, ["secret"]],
+        {0: 7, 1: {0: "secret"}},
+        {"card": ["secret"]},
+        {"card": msgpack.packb({"number": "secret"})},
+    ],
+)
+def test_messagepack_without_field_names_is_masked_whole(content: object, path: str) -> None:
+    decoder = Decoder(masks=Masks([MaskRule("t", path)]), formats=RecordFormats(value=DataFormat.MSGPACK))
+    assert decoder.read(msgpack.packb(content), "t", RecordPart.VALUE).text == MASK
+    named = msgpack.packb([{"tags": [1], "card": {"number": "secret"}}, {"card": None}])
+    shown = json.loads(decoder.read(named, "t", RecordPart.VALUE).text)
+    assert shown == [{"tags": [1], "card": {"number": MASK}}, {"card": None}]
+
+
+@pytest.mark.parametrize(
+    "data",
+    [(b"\xdc\x27\x10" * 500).ljust(20_000), gzip.compress(Random(1).randbytes(20_000).hex().encode())],
+    ids=["nested array headers", "gzip"],
+)
+def test_a_small_value_takes_little_memory(data: bytes) -> None:
+    tracemalloc.start()
+    try:
+        AUTO.for_whole_records().read(data, "t", RecordPart.VALUE)
+        assert tracemalloc.get_traced_memory()[1] < 4 << 20
+    finally:
+        tracemalloc.stop()
