@@ -1,12 +1,13 @@
 """Runs a profile's decoder commands.
 
 A command is one long-running process, started without a shell. For each line of base64 on its standard input, it
-writes one line: JSON, or anything else if it cannot decode the data.
+writes one line: JSON, or an empty line if it cannot decode the data.
 """
 
 from __future__ import annotations
 
 import atexit
+import json
 import os
 import selectors
 import signal
@@ -71,15 +72,11 @@ class DecoderProcess:
                 return self._outputs.get(data)
             try:
                 line = self._exchange(self._process or self._start(), b64encode(data) + b"\n")
+                output = _parse_response(line)
             except (DecoderCommandError, OSError) as error:
                 self._failure, self._restart_at = str(error), time.monotonic() + _RESTART_AFTER_S
                 self.stop()
                 return None
-            try:
-                output = line.decode("utf-8-sig").strip()
-                parse_json_last_wins(output)
-            except (ValueError, RecursionError):
-                output = UNDECODED
             self._remember(data, output)
             return output
 
@@ -137,6 +134,19 @@ class DecoderProcess:
         self._cached_bytes += len(data) + len(output) + _ENTRY_OVERHEAD
         while self._cached_bytes > _MAX_CACHED_BYTES:
             self._cached_bytes -= sum(map(len, self._outputs.popitem(last=False))) + _ENTRY_OVERHEAD
+
+
+def _parse_response(line: bytearray) -> str:
+    """Return the JSON in a response, or `UNDECODED`. Raises DecoderCommandError for any other line."""
+    try:
+        if output := line.decode("utf-8-sig").strip():
+            parse_json_last_wins(output)
+    except (json.JSONDecodeError, UnicodeDecodeError):
+        # After a log line, each record would get the response to the previous one.
+        raise DecoderCommandError("wrote a line that is not JSON; it must log to standard error") from None
+    except (ValueError, RecursionError):  # The JSON contains NaN, or is nested too deeply.
+        return UNDECODED
+    return output
 
 
 def _write_some(pipe: int, data: memoryview) -> memoryview:

@@ -25,7 +25,7 @@ REVERSE = """
 import base64, json, os, sys
 for line in sys.stdin:
     text = base64.b64decode(line).decode()[::-1]
-    print("?" if text == "?" else json.dumps({"text": text, "pid": os.getpid()}), flush=True)
+    print("" if text == "?" else json.dumps({"text": text, "pid": os.getpid()}), flush=True)
 """
 Profile = Callable[..., ConnectionConfig]
 
@@ -72,6 +72,7 @@ async def test_masks_apply_to_the_output(profile: Profile) -> None:
     ("script", "reason"),
     [
         ("raise SystemExit('no such codec')", r"status 1 \(no such codec\)"),
+        ("input(); print('Loading schemas', flush=True); input()", "not JSON"),
         ("input(); input()", "did not respond"),
         ("import os; input(); os.write(1, b'1\\n2\\n'); input()", "more than one line"),
     ],
