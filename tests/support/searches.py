@@ -22,9 +22,12 @@ async def search(
     records: Sequence[Record],
     formats: RecordFormats = AUTO_FORMATS,
     target: ConnectionConfig | None = None,
+    *,
+    all_partitions: bool = False,
 ) -> TailContext:
     """Scan the records in batches of four, and return the tail's state."""
-    run = TailContext(TailSpec("orders", formats=formats), RecordBuffer(1 << 26, None))
+    spec = TailSpec("orders", formats=formats, reads_all_partitions=all_partitions)
+    run = TailContext(spec, RecordBuffer(1 << 26, None))
     adapt = make_filter_adapter(registry_for(target or ConnectionConfig()), run, target)
     run.spec = TailSpec("orders", filter=adapt(parse_filter(text, 0)), formats=formats)
     made = [Made(each.offset, 1, each.key, each.value, list(each.headers)) for each in records]

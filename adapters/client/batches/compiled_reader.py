@@ -193,6 +193,11 @@ def has_schema_keys(data: bytes, batch: RecordBatch, body: bytes | None) -> bool
             _has_later_schema_key(content, keyless.end(), end)
             or content.rfind(SCHEMA_HEADER, start, end) >= 0
         )
+    return has_key_schema_header(content, start, end)
+
+
+def has_key_schema_header(content: bytes, start: int, end: int) -> bool:
+    """Return whether the first record in this byte range may have its key's schema ID in a header."""
     if end - start < len(SCHEMA_HEADER):
         return False
     after = start + _max_first_record_size(content[start], content[start + 1])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
@@ -39,6 +40,7 @@ class Interpreter(Protocol):
     """What a running filter knows about the formats of its topic. See `records/matching/matcher.py`."""
 
     uses_command: bool
+    plain_key: re.Pattern[bytes] | None
 
     @property
     def inspects_batches(self) -> bool: ...
@@ -46,7 +48,9 @@ class Interpreter(Protocol):
     @property
     def is_conclusive(self) -> bool: ...
 
-    def needs_decoding(self, content: bytes, start: int, end: int) -> bool: ...
+    def needs_decoding(
+        self, content: bytes, start: int, end: int, chunks: Iterable[Sequence[RecordContents]]
+    ) -> bool: ...
 
     def count_tested(self, records: Sequence[RecordContents]) -> None: ...
 

@@ -28,7 +28,7 @@ class ConditionRewriter:
         self._keys, self._values, self._detects_headers = keys, values, detects_headers
         self.key_conditions: list[c.Condition] = []
         self.fields: list[FieldTest] = []
-        self.tests_keys = self.tests_values = self.seeks_number = self.has_binary_headers = False
+        self.tests_keys = self.tests_values = self.seeks_number = self.seeks_binary_header = False
         self._documents: tuple[c.RecordContents | None, list[object]] = (None, [])
 
     def rewrite(self, condition: c.Condition) -> c.Condition:
@@ -51,6 +51,7 @@ class ConditionRewriter:
                 return c.DisplayedCondition(condition, partial(self._test_value, raw), condition.needles)
             case c.AnyContains(text):
                 self.tests_keys = self.tests_values = True
+                self.seeks_binary_header |= self._detects_headers and bool(_SCALAR_TEXT.fullmatch(text))
                 self.seeks_number |= bool(_NUMBER.fullmatch(text))
                 return c.DisplayedCondition(condition, partial(self._test_anywhere, raw), condition.needles)
             case c.JsonCondition(expression):
@@ -127,7 +128,6 @@ class ConditionRewriter:
             for name, value in record.headers
             if value and (reading := read_scalar(value))
         ]
-        self.has_binary_headers |= bool(headers) and isinstance(raw, c.AnyContains)
         return raw.holds(record) or raw.holds(c.PartialRecord(None, headers=headers))
 
     def _test_field(self, raw: c.JsonCondition, test: FieldTest, record: c.RecordContents) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
@@ -9,8 +10,10 @@ from typing import Final
 from ktui.adapters.client.batches.compiled_reader import first_key_and_value, plain_key_pattern
 from ktui.adapters.common.data_formats import DataFormat, RecordFormats
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
+from ktui.adapters.records.decoding.formats import read_scalar
 from ktui.adapters.records.filters.by_schema import TextDecoders, leaf_conditions
 from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwrap
 from ktui.adapters.records.filters.filter import Filter
@@ -39,7 +42,10 @@ class DisplayMatcher:
         formats: RecordFormats,
         schemas: TextDecoders,
         commands: CommandReader,
+        *,
+        is_exhaustive: bool = False,
     ) -> None:
+        """Create the matcher. With `is_exhaustive`, a key search detects the format of every key."""
         leaves = [unwrap(leaf) for condition in wanted.conditions for leaf in leaf_conditions(condition)]
         has_uuid = any(isinstance(leaf, KeyIs) and leaf.typed_as is KeyFormat.UUID for leaf in leaves)
         key_format = DataFormat.AUTO if has_uuid and formats.key is DataFormat.TEXT else formats.key
@@ -57,11 +63,14 @@ class DisplayMatcher:
         key = wanted.exact_key
         self._typed = TypedKey(key) if key is not None and KeyIs(key) in rewriter.key_conditions else None
         is_key_search = self._readers == [self._keys] and key_format in (DataFormat.AUTO, DataFormat.UUID)
-        self._plain_key = (
-            plain_key_pattern(excludes_numbers=rewriter.seeks_number)
-            if is_key_search and not self.uses_command
-            else None
+        self._checks_every_record = (
+            (rewriter.tests_values and self._values.is_interpreting)
+            or rewriter.seeks_binary_header
+            or (is_exhaustive and formats.key is DataFormat.AUTO)
         )
+        self._trusts_first_key = is_key_search and not (self.uses_command or self._checks_every_record)
+        self.plain_key: re.Pattern[bytes] | None = None
+        """While all keys have been plain text, the pattern for a first record that rules out decoding its batch."""
         self._survey = KeySurvey(key_format)
         self._has_key_schema = schemas.all_keys
         self._batches_to_survey = _SURVEYED_BATCHES if rewriter.key_conditions else 0
@@ -79,31 +88,50 @@ class DisplayMatcher:
         if self._batches_to_survey and records:
             self._batches_to_survey -= 1
             self._survey.observe(records[-1].key)
+        is_plain = self._trusts_first_key and self._records_to_decode <= 0 and not self._keys.forms
+        self.plain_key = plain_key_pattern(excludes_numbers=self._rewriter.seeks_number) if is_plain else None
 
-    def needs_decoding(self, content: bytes, start: int, end: int) -> bool:
+    def needs_decoding(
+        self, content: bytes, start: int, end: int, chunks: Iterable[Sequence[RecordContents]]
+    ) -> bool:
         """Return whether the records in this byte range could match without containing the filter's needles.
 
-        One producer writes a whole batch, so its first record stands for the others. After one decoded record, the
-        topic's other batches are decoded too.
+        `chunks` parses the records on demand. A producer has one key serializer, so a batch's first key stands for
+        the others. That is not true of values: many applications compress only the large ones.
         """
-        is_all_plain = self._records_to_decode <= 0 and not self._keys.forms
-        if is_all_plain and self._plain_key is not None and self._plain_key.match(content, start):
-            return False
         key, value = first_key_and_value(content, start, with_value=self._rewriter.tests_values)
         if self._batches_to_survey:
             self._batches_to_survey -= 1
             self._survey.observe(key)
         if not self._readers:
             return False
-        if self.uses_command or self._records_to_decode > 0 or self._rewriter.has_binary_headers:
+        if self.uses_command or self._records_to_decode > 0:
             return True
         if self._rewriter.tests_values and self._needs_values(value):
             return True
-        return self._rewriter.tests_keys and self._needs_keys(key, content, start, end)
+        tests_keys = self._rewriter.tests_keys and self._keys.is_interpreting
+        if tests_keys and self._needs_keys(key, content, start, end):
+            return True
+        if not self._checks_every_record and (key or not tests_keys):
+            return False
+        try:
+            return not all(map(self._are_plain, chunks))
+        except AdapterError:
+            return True  # The scan reports the damaged batch.
+
+    def _are_plain(self, records: Sequence[RecordContents]) -> bool:
+        """Return whether everything that the filter tests in these records is displayed as it is stored."""
+        if self._rewriter.seeks_binary_header:
+            headers = {value for record in records for _, value in record.headers if value}
+            if any(map(read_scalar, headers)):
+                return False
+        return all(reader.are_plain(records) for reader in self._readers)
 
     def _needs_values(self, value: bytes | None) -> bool:
         values = self._values
-        if value and not values.forms and values.is_plain(value):
+        # With detection, every value is checked, so one compressed value need not slow down the other batches.
+        may_skip = not values.forms or (values.form is DataFormat.AUTO and TextForm.AVRO not in values.forms)
+        if value and may_skip and values.is_plain(value):
             self._is_count_partial = True
             return False
         if values.is_interpreting or values.undecodable < _MAX_COUNTED:
@@ -113,9 +141,8 @@ class DisplayMatcher:
 
     def _needs_keys(self, key: bytes | None, content: bytes, start: int, end: int) -> bool:
         keys = self._keys
-        if not keys.is_interpreting:
-            return False
         if key and not keys.is_plain(key):
+            self.plain_key = None
             if not keys.learn_form(key):
                 return True
         # The bytes of a number can all be printable by chance.
@@ -190,5 +217,5 @@ class DisplayMatcher:
         for field in self._rewriter.fields:
             # The names inside a masked value can be data themselves.
             names_fields = not self._commands.has_masks
-            if reason := field.explain(names_fields=names_fields, is_unwrapped=self._values.is_interpreting):
-                yield reason
+            if hint := field.explain(names_fields=names_fields, is_unwrapped=self._values.is_interpreting):
+                yield hint

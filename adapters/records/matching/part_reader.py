@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 from functools import partial
 from typing import Final
 
@@ -20,6 +21,9 @@ from ktui.adapters.records.record import Record, TimestampType
 
 _MAX_DIAGNOSED: Final = 100
 """The number of undecodable records that are examined for the reason."""
+_HEAD_BYTES: Final = 24
+"""The length within which every detected value format differs from plain text."""
+_PLAIN_BYTES: Final = b"\t\n\r" + bytes(range(0x20, 0x7F))
 
 
 class PartReader:
@@ -113,3 +117,17 @@ class PartReader:
         if self.form in (DataFormat.TEXT, DataFormat.UUID):
             return is_text(data)
         return not needs_format(data, self.form, self.part)
+
+    def are_plain(self, records: Sequence[RecordContents]) -> bool:
+        """Return whether a byte search is reliable for all the records. One test settles most batches."""
+        if not self.is_interpreting:
+            return True
+        if self.part is RecordPart.KEY:
+            joined = b"".join([record.key or b"" for record in records])
+            has_json = b'"' in joined or b"[" in joined
+        else:
+            joined = b"".join([(record.value or b"")[:_HEAD_BYTES] for record in records])
+            has_json = b'"schema"' in joined or b'"payload"' in joined
+        if self.form is DataFormat.AUTO and not has_json and not joined.translate(None, _PLAIN_BYTES):
+            return True
+        return all(map(self.is_plain, filter(None, map(self.data, records))))

@@ -16,6 +16,7 @@ from ktui.adapters.client.batches.compiled_reader import (
     RawRecord,
     decompress_records,
     first_keys,
+    has_key_schema_header,
     has_schema_keys,
     has_schema_values,
     is_intact,
@@ -248,9 +249,13 @@ def _may_match(job: ScanJob, batch: RecordBatch, record_filter: Filter, body: by
 def _needs_decoding(data: bytes, batch: RecordBatch, body: bytes | None, record_filter: Filter) -> bool:
     """Return whether the filter must decode this batch, which makes a byte search unreliable."""
     interpreter = record_filter.interpreter
-    if interpreter is not None and interpreter.inspects_batches:
-        records = (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
-        if interpreter.needs_decoding(*records):
+    if interpreter is not None and (interpreter.plain_key or interpreter.inspects_batches):
+        content, start, end = (
+            (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
+        )
+        if interpreter.plain_key and interpreter.plain_key.match(content, start):
+            return record_filter.reads_keys and has_key_schema_header(content, start, end)
+        if interpreter.needs_decoding(content, start, end, iter_record_chunks(data, batch, body)):
             return True
     if record_filter.reads_values and has_schema_values(data, batch, body):
         return True

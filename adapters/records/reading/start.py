@@ -336,7 +336,14 @@ def make_filter_adapter(
     if formats.key.is_explicit or commands.process_for(topic, RecordPart.KEY):
         texts = replace(texts, key=lambda key, headers: None, all_keys=False)
     return lambda wanted: (
-        DisplayMatcher(wanted.with_decoders(fields, texts), topic, formats, schemas, commands).filter
+        DisplayMatcher(
+            wanted.with_decoders(fields, texts),
+            topic,
+            formats,
+            schemas,
+            commands,
+            is_exhaustive=run.spec.reads_all_partitions,
+        ).filter
     )
 
 

@@ -14,6 +14,7 @@ from ktui.adapters.common.data_formats import AUTO_FORMATS, TEXT_FORMATS
 from ktui.adapters.records.filters.conditions import RecordContents
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.record import Record
 from tests.adapters.records.matching.test_displayed_is_found import envelope
 from tests.support.searches import offsets, search
 from tests.tui.scripted_tail import record
@@ -126,3 +127,28 @@ async def test_a_long_that_starts_like_a_schema_id_is_questioned_only_after_a_mi
     found = await search("key=987654321", records)
     assert (offsets(found), found.view().notes, found.view().hints) == ([0], (), ())
     assert "schema" in (await search("key=c4", records)).view().hints[0]
+
+
+@pytest.mark.parametrize(
+    ("text", "rare"),
+    [
+        ("refunded", record(1_202, value=gzip.compress(b"refunded " * 50))),
+        ("4711", record(1_202, value=msgpack.packb({"order": 4711}))),
+        ("value=4711", record(1_202, value=(4711).to_bytes(8))),
+        ("250.00", record(1_202, value=ORDER)),
+        ("4711", record(1_202, (4711).to_bytes(8))),
+        ("4711", record(1_202, headers=(("attempt", (4711).to_bytes(4)),))),
+    ],
+)
+async def test_one_encoded_record_among_plain_ones_is_found(text: str, rare: Record) -> None:
+    plain = [record(n, b"c", b"paid") for n in range(1_202)]
+    assert offsets(await search(text, [*plain, rare])) == [1_202]
+
+
+@pytest.mark.parametrize("key", [(4711).to_bytes(8), b'{"id":4711}', b"4711" + WINDOW])
+@pytest.mark.parametrize(("others", "all_partitions"), [(None, False), (b"c", True), ((1).to_bytes(4), True)])
+async def test_a_key_unlike_the_first_of_its_batch_is_found(
+    key: bytes, others: bytes | None, all_partitions: bool
+) -> None:
+    records = [*(record(n, others) for n in range(1_202)), record(1_202, key)]
+    assert offsets(await search("key=4711", records, all_partitions=all_partitions)) == [1_202]
