@@ -7,14 +7,9 @@ import re
 from base64 import b64encode
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.common.data_formats import (
-    DataFormat,
-    RecordFormats,
-)
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import dump_exact_json, parse_json_last_wins
 from ktui.adapters.records.decoding.formats import as_json
-from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.record import Record
 
 if TYPE_CHECKING:
@@ -87,7 +82,7 @@ def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict
                 continue
         if decoder.is_decoded(record, part) and not decoder.formats.of(part).is_explicit:
             decoded |= _decoded_fields(decoder.read_part(record, part), part)
-        elif decoder.has_format(record, part) and not _is_key_only_reformatted(decoder.formats, part):
+        elif decoder.has_format(record, part):
             decoded |= _format_fields(decoder.read_part(record, part), part)
     if headers != record.headers and "value" not in masked:
         masked.append("value")  # A header holds a copy of the value.
@@ -118,12 +113,6 @@ def _decoded_fields(reading: DecodedText, part: RecordPart) -> dict[str, str]:
     if not data:
         metadata = {f"{part}_not_decoded": reading.note or "the data is nested too deeply"}
     return {**data, **{name: json.dumps(text) for name, text in metadata.items() if text}}
-
-
-def _is_key_only_reformatted(formats: RecordFormats, part: RecordPart) -> bool:
-    """Return whether the only option is a key format such as int64, which scripts rely on not to change the JSON."""
-    is_fixed = formats.key.is_explicit and formats.key.name in KeyFormat.__members__
-    return part is RecordPart.KEY and is_fixed and formats.value is DataFormat.TEXT
 
 
 def _format_fields(reading: DecodedText, part: RecordPart) -> dict[str, str]:

@@ -20,12 +20,14 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.data_formats import (
     TEXT_FORMATS,
+    DataFormat,
     RecordFormats,
 )
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.filters.hints import syntax_hint
+from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.query_spec import RecordField
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordQueue
@@ -42,6 +44,7 @@ from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records import tail_json, tail_text
 from ktui.tui.exports import record_json
 from ktui.tui.exports.csv_table import csv_line
+from ktui.tui.exports.line_chunks import line_chunks
 from ktui.tui.lists.search_messages import (
     describe_search_estimate,
     describe_search_progress,
@@ -138,7 +141,7 @@ async def tail_topic(
     brokers, is_search = _begin(target, spec, as_json=as_json), is_multi_topic(spec.topic)
     engine: ActiveTail | None = None
     output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
-    decoder = _create_decoder(target, spec.topic, spec.formats)
+    decoder = _create_decoder(target, spec.topic, _output_formats(spec, fields, as_json=as_json))
     progress = SearchProgress(is_wanted=not as_json)
     line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
     printer = _RecordPrinter(output, line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
@@ -185,7 +188,7 @@ async def query_topic(
     from ktui.tui.cli.records.decoding import create_decoder
 
     brokers, progress = _begin(target, spec, as_json=as_json), SearchProgress(is_wanted=not as_json)
-    decoder = create_decoder(target, spec.formats)
+    decoder = create_decoder(target, _output_formats(spec, fields, as_json=as_json))
     columns = tail_text.MultiTopicColumns() if is_multi_topic(spec.topic) else None
     line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
     printer = _RecordPrinter(AsyncStdout(), line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
@@ -286,6 +289,13 @@ def _record_formatter(
     return partial(tail_text.record_line, width=width, decoder=decoder, key_form=key_form, between=columns)
 
 
+def _output_formats(spec: TailSpec, fields: Sequence[RecordField], *, as_json: bool) -> RecordFormats:
+    """Return the formats to print in. Scripts rely on a key format such as hex not to change a record's JSON."""
+    is_record_json = as_json and not fields and spec.query.count_by is None
+    is_key_only = spec.formats.key.name in KeyFormat.__members__ and spec.formats.value is DataFormat.TEXT
+    return TEXT_FORMATS if is_record_json and is_key_only else spec.formats
+
+
 def _create_decoder(
     target: ConnectionConfig, topic: str, formats: RecordFormats = TEXT_FORMATS
 ) -> Decoder | None:
@@ -345,10 +355,10 @@ class _RecordPrinter:
                 await self._decoder.prepare(batch)
                 if self._decoder.command_error is not None:
                     raise self._decoder.command_error
-            data = "".join(map(self._format_record, batch)).encode("utf-8", "surrogateescape")
-            data, self._header = self._header.encode() + data, ""
-            self.begun += len(batch)
-            await self._output.write_bytes(data)
+            for lines in line_chunks(map(self._format_record, batch)):
+                text, self._header = self._header + "".join(lines), ""
+                self.begun += len(lines)
+                await self._output.write_bytes(text.encode("utf-8", "surrogateescape"))
         self._is_printing = False
 
     async def print_remaining(self, records: RecordQueue) -> None:

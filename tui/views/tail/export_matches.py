@@ -21,6 +21,7 @@ from ktui.adapters.records.tail_start import LastRecords, Latest
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.csv_table import csv_line
+from ktui.tui.exports.line_chunks import line_chunks
 from ktui.tui.exports.new_files import open_private
 from ktui.tui.exports.record_fields import fields_csv
 from ktui.tui.exports.record_json import record_line
@@ -47,7 +48,8 @@ class _RecordWriter:
     async def write(self, records: Sequence[Record]) -> None:
         for batch in in_batches(records):
             await prepare(self.decoder, batch)
-            await asyncio.to_thread(self._file.write, "".join(map(self._line, batch)))
+            for lines in line_chunks(map(self._line, batch)):
+                await asyncio.to_thread(self._file.write, "".join(lines))
             self.count += len(batch)
 
     def _line(self, record: Record) -> str:
