@@ -19,6 +19,7 @@ from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.changes.reassignments.batched.journal_file import unfinished_run_notes
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
 from ktui.adapters.changes.reassignments.throttle import (
     ThrottleStatus,
@@ -100,13 +101,14 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
             else f"The reassignment of {format_count(len(running), 'partition')} is still running and will continue "
             "unthrottled."
         )
+        unfinished = await unfinished_run_notes(context.state_folder, context.identity.cluster_id)
         return PlanDraft(
             ClearThrottle(throttles.topics, tuple(sorted(throttles.brokers)), unchecked),
             request="IncrementalAlterConfigs: delete the throttle configs",
             undo="Set the same rates again.",
             receiver="each throttled broker, and the controller for topic configs",
             facts=(*_plan_lines(throttles), *unchecked),
-            warnings=(warning,) if running is UNKNOWN or running else (),
+            warnings=(warning, *unfinished) if running is UNKNOWN or running else unfinished,
         )
 
     def parameters(self, plan: ChangePlan, change: ClearThrottle) -> Mapping[str, object]:

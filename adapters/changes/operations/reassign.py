@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
@@ -265,15 +266,15 @@ class ReassignOperation(Operation[Reassign]):
             await check_replicas_unchanged(admin, change.before)
 
     def interruption_message(self, change: Reassign, stage: ChangeStage) -> str:
-        """Return the interruption message, with a reminder if a throttle may still be in place."""
+        """Return the interruption message, with the rollback file and a reminder of any throttle."""
         if change.journal is not None:
             return interruption_text(stage)
         message = super().interruption_message(change, stage)
-        return (
-            message
-            if change.throttle is None or stage is ChangeStage.CHECKING
-            else f"{message} {_THROTTLE_REMAINS}"
-        )
+        if stage is ChangeStage.CHECKING:
+            return message
+        if change.rollback_path is not None and os.access(change.rollback_path, os.R_OK):
+            message += f" The rollback file {change.rollback_path} has the original assignment."
+        return message if change.throttle is None else f"{message} {_THROTTLE_REMAINS}"
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Reassign) -> ChangeEvidence:
         if change.journal is not None:
@@ -604,6 +605,9 @@ def _throttle_warnings(change: Reassign, existing: ExistingRates, busy: frozense
             yield f"{named} already throttled to {rate}. This throttle replaces the existing one."
     if change.throttle is None:
         return
+    if shared := sorted(busy.intersection(existing.throttled)):
+        named = brokers_with_verb(shared).capitalize()
+        yield f"{named} part of a running throttled reassignment, which will share the new rate."
     if change.throttle < _LOW_THROTTLE:
         hours = round(_GIGABYTE / change.throttle / 3_600)
         yield (
@@ -623,7 +627,8 @@ def _throttle_warnings(change: Reassign, existing: ExistingRates, busy: frozense
         named = brokers_with_verb(unknown_rate).capitalize()
         yield f"{named} throttled to an unknown rate, which cannot be restored afterwards."
     elif to_restore:
-        yield "The previous throttle will be restored afterwards."
+        where = " on the brokers that have no other reassignment" if shared else ""
+        yield f"The previous throttle will be restored afterwards{where}."
     if change.moves_per_broker is None:
         yield (
             "Keep ktui running so that it can remove the throttle when the reassignment completes. Otherwise, "

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
+from ktui.adapters.changes.reassignments.batched.journal_file import unfinished_run_notes
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
 from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
@@ -46,7 +47,8 @@ async def show_reassignments(target: ConnectionConfig, *, as_json: bool, as_csv:
         )
     else:
         print_message("No reassignments are running.")
-    for note in throttle_notes(throttled, is_moving=bool(moves)):
+    unfinished = await unfinished_run_notes(cluster.operator.state_folder, snapshot.cluster_id)
+    for note in (*throttle_notes(throttled, is_moving=bool(moves or unfinished)), *unfinished):
         print_error(f"note: {safe(note)}")
     return ExitCode.DONE
 

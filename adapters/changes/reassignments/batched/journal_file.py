@@ -12,6 +12,7 @@ from typing import Final
 from ktui.adapters.changes.reassignments.batched.journal import (
     CANCEL_COMMAND,
     HOW_TO_CONTINUE,
+    RESUME_COMMAND,
     MoveJournal,
     journal_path,
 )
@@ -50,13 +51,34 @@ def find_journal(state_folder: Path, cluster_id: str | None) -> MoveJournal | No
 
 def unfinished_run_error(journal: MoveJournal) -> RequestError:
     """Return the error for starting a run while this one is unfinished."""
-    state = (
+    text = (
+        f"Nothing was changed: an earlier reassignment on this cluster is unfinished ({_remainder(journal)})."
+    )
+    return RequestError(0, "UNFINISHED_RUN", f"{text} {HOW_TO_CONTINUE}")
+
+
+async def unfinished_run_notes(state_folder: Path, cluster_id: str | None) -> tuple[str, ...]:
+    """Return a note if the cluster has an unfinished run, or if its journal cannot be read."""
+    try:
+        journal = await asyncio.to_thread(find_journal, state_folder, cluster_id)
+    except ConfigError as error:
+        return (str(error),)
+    if journal is None:
+        return ()
+    # Probing the lock to see whether the run is active could make a simultaneous resume fail.
+    return (
+        f"A balance or batched reassignment is unfinished ({_remainder(journal)}). If ktui is no longer running "
+        f"it, run {RESUME_COMMAND}. To give up and restore the previous throttle rates, run {CANCEL_COMMAND}.",
+    )
+
+
+def _remainder(journal: MoveJournal) -> str:
+    """Return a clause that says what is left of a run."""
+    return (
         f"{len(journal.remaining):,} of {len(journal.moves):,} partitions remain"
         if journal.has_remaining
         else "its throttle may still be set"
     )
-    text = f"Nothing was changed: an earlier reassignment on this cluster is unfinished ({state})."
-    return RequestError(0, "UNFINISHED_RUN", f"{text} {HOW_TO_CONTINUE}")
 
 
 class JournalFile:

@@ -333,4 +333,17 @@ async def test_an_interrupted_move_tells_of_its_throttle(
     with pytest.raises(asyncio.CancelledError):
         await task
     assert throttled(cluster)
-    assert "will continue to apply it. The throttle stays in place until" in told[-1].sentence
+    (rollback,) = (operator.state_folder / "rollbacks").iterdir()
+    assert f"will continue to apply it. The rollback file {rollback} " in told[-1].sentence
+    assert "The throttle stays in place until" in told[-1].sentence
+
+
+async def test_the_plan_warns_that_a_running_reassignment_shares_the_new_rate(
+    operator: ChangeExecutor, cluster: SlowCluster
+) -> None:
+    first = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE, waits=False))
+    await operator.apply(first, typed=first.confirmation.expected)
+    second = Reassign({("orders", 1): (2, 3)}, throttle=RATE * 10)
+    assert "share the new rate" in " ".join((await operator.plan(second)).warnings)
+    cluster.arrive(*ORDERS)
+    assert "share the new rate" not in " ".join((await operator.plan(second)).warnings)
