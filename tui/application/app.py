@@ -334,8 +334,10 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     async def action_run(self, name: str) -> None:
         """Run the named command in response to its key."""
         self.dismiss_refusals()
-        if name == "scale" and "only-key" in self.pages.view.offered_commands():
-            name = "only-key"  # Records have no sparklines, so the two commands share a key.
+        if (
+            borrower := self.pages.view.BORROWED_KEYS.get(name)
+        ) and borrower in self.pages.view.offered_commands():
+            name = borrower
         if name == "filter" and not self._has_filter:
             # Open the bar anyway. Otherwise the letters typed next would run as commands.
             self.refuse("This screen has no filter.")

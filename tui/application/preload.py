@@ -21,6 +21,7 @@ MODULES: Final = (
     ),
     "ktui.tui.views.balance.quitting",
     "ktui.tui.views.help.view",
+    "ktui.tui.views.tail.export_matches",
     "ktui.tui.views.topics.choice",
     "ktui.tui.dialogs.opening",
     *dict.fromkeys(f"ktui.tui.{command.opens.rpartition('.')[0]}" for command in COMMANDS if command.opens),

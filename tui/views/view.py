@@ -79,6 +79,8 @@ class View(Vertical):
     """The hints shown while the user types a filter after `/`."""
     KEYS: ClassVar[Mapping[str, str]] = NO_PRIORITY_KEYS
     """The commands that the key bar lists first, mapped to their labels in this view."""
+    BORROWED_KEYS: ClassVar[Mapping[str, str]] = {}
+    """Commands that have no effect in this view, mapped to the commands that their keys run instead."""
     FAULTS_SHOWN: ClassVar[int] = DEFAULT_FAILURE_LINES
     """The maximum number of read failures listed below the content."""
     LISTS_UNSUPPORTED: ClassVar[bool] = False

@@ -260,7 +260,7 @@ async def test_help_is_made_from_the_commands() -> None:
         assert ui.lines[0].startswith(" Help  Topics")
         assert ":problems [filter]       list current problems, most severe first" in ui.text
         assert ui.line_with("^d").endswith("delete the selected topic or other item")
-        assert "assigned replicas: 2 is down, 3 is up but out of sync" in ui.text
+        assert "1 not responding, 2 down, 3 out of sync" in ui.text
         await ui.press("escape")
         assert ui.lines[2].startswith("Topics")
 

@@ -76,6 +76,7 @@ class TailView(View):
 
     ABOUT = tail_lines.ABOUT
     FILTER_HINTS = RECORD_FILTER_KEY_HINTS
+    BORROWED_KEYS: ClassVar[Mapping[str, str]] = {"scale": "only-key"}
     KEYS: ClassVar[Mapping[str, str]] = {
         "filter": "search", "from": "start at", "follow": "follow", "open": "open",
         "produce": "produce", "tail": "topics", "command": "cmd", "count": "count",
