@@ -21,6 +21,7 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS, read_inherited
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
@@ -37,7 +38,6 @@ from ktui.adapters.changes.topics.configs import (
     normalize_config_value,
     read_configs,
 )
-from ktui.adapters.changes.topics.inherited import BUILT_IN_DEFAULTS, read_inherited
 from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
 from ktui.adapters.changes.topics.warnings import min_isr_warning
 from ktui.adapters.client.connections.codec import ApiKey
