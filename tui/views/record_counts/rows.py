@@ -10,7 +10,7 @@ from ktui.tui.exports.record_fields import field_title, group_cells, group_label
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.charts.share_bar import share_bar
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
 _MEASURED_ROWS: Final = 200
 _MAX_LABEL_WIDTH: Final = 60
@@ -56,7 +56,11 @@ class CountRows:
             )
         )
         share, bar = group.records / counts.total, share_bar(group.records / self._largest, self.bar_width)
-        cells = (*labels, TextRun(f"{group.records:,}"), (TextRun(f"{share:6.1%} ", value=share), *bar))
+        cells: tuple[Cell, ...] = (
+            *labels,
+            TextRun(f"{group.records:,}"),
+            (TextRun(f"{share:6.1%} ", value=share), *bar),
+        )
         return Row(group.values, cells, Tone.NORMAL if group.records else Tone.MUTED)
 
     def index_of(self, key: Hashable) -> int | None:

@@ -59,12 +59,13 @@ class _RecordWriter:
 
 
 async def export_matches(state: ConsoleState, spec: TailSpec, view: TailSnapshot, *, as_csv: bool) -> str:
-    """Write the matches to a new file on the feed's thread, and return a success or error message."""
+    """Write the matches to a new file, and return a success or error message."""
     path = Path(f"{file_stem(spec.topic, state.now())}.{'csv' if as_csv else 'jsonl'}")
+    export = partial(_export, path, state.settings, spec, view)
     try:
-        return safe(
-            await asyncio.wrap_future(state.feed.submit(partial(_export, path, state.settings, spec, view)))
-        )
+        if _lists_all_matches(view):
+            return safe(await export(None))
+        return safe(await asyncio.wrap_future(state.feed.submit(export)))
     except OSError as error:
         return safe(f"Cannot write {path}: {error.strerror or error}.")
     except AdapterError as error:
@@ -72,7 +73,7 @@ async def export_matches(state: ConsoleState, spec: TailSpec, view: TailSnapshot
 
 
 async def _export(
-    path: Path, settings: ConsoleSettings, spec: TailSpec, view: TailSnapshot, cluster: LiveCluster
+    path: Path, settings: ConsoleSettings, spec: TailSpec, view: TailSnapshot, cluster: LiveCluster | None
 ) -> str:
     decoder = create_decoder(settings, lambda: None, spec.formats).for_whole_records()
     file = await asyncio.to_thread(
@@ -89,17 +90,22 @@ async def _export(
     return f"Written to {Path.cwd()}: {counted(writer.count, 'record')} in {path.name}.{warning}"
 
 
-async def _write_matches(
-    writer: _RecordWriter, cluster: LiveCluster, spec: TailSpec, view: TailSnapshot
-) -> str | None:
-    """Write the matches, and return why some may be missing."""
-    listed = list(view.window)
-    is_cut = any(record.cut for record in listed)
+def _lists_all_matches(view: TailSnapshot) -> bool:
+    """Return whether the list holds every match whole, so that an export needs no connection."""
     # A change of filter resets the number of dropped records. A stopped search keeps its results.
     is_final = view.stopped is StopReason.INTERRUPT or not (
         view.filter_revision or view.why_incomplete or view.counts.behind
     )
-    if is_final and not is_cut and not view.counts.dropped:
+    return is_final and not view.counts.dropped and not any(record.cut for record in view.window)
+
+
+async def _write_matches(
+    writer: _RecordWriter, cluster: LiveCluster | None, spec: TailSpec, view: TailSnapshot
+) -> str | None:
+    """Write the matches, which are read again if there is a `cluster`, and return why some may be missing."""
+    listed = list(view.window)
+    is_cut = any(record.cut for record in listed)
+    if cluster is None:
         await writer.write(listed)
         return view.why_incomplete
     reason = (

@@ -193,7 +193,7 @@ async def test_enter_tails_exactly_the_selected_key(
     keys = (b"customer-1", b"", b"null", b'a "b" or c', b"\x1b[2J\xff", (42).to_bytes(8))
     samples.result = replace(STATS, keys=shares(*keys))
     async with keys_console(size=(80, 30)) as ui:
-        await show(ui, "\\x1b[2J")
+        await show(ui, "0x1b5b324aff")
         locations = visited(ui, monkeypatch)
         await ui.press(*["enter", "down"] * len(keys))
         assert {(one.screen, one.subject) for one in locations} == {(ScreenName.TAIL, "orders")}
