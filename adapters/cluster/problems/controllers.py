@@ -164,7 +164,11 @@ def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     caught_up = sum(
         1 for voter in quorum.voters if voter.id == quorum.leader_id or has_current_log(snapshot, voter)
     )
-    effect = ProblemImpact(may_fail=max(0, caught_up - quorum_majority(len(quorum.voters))))
+    majority = quorum_majority(len(quorum.voters))
+    running = len(quorum.voters) - sum(1 for voter in lagging if _failed_probe(snapshot, voter))
+    # A leader that has lost its majority commits nothing, but resigns only after a timeout.
+    may_fail = running - majority if running < majority else max(0, caught_up - majority)
+    effect = ProblemImpact(may_fail=may_fail)
     for voter in lagging:
         probe = _failed_probe(snapshot, voter)
         if probe is not None:

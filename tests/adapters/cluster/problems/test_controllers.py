@@ -118,6 +118,13 @@ def test_a_silent_voter_is_amber_and_says_how_many_more_may_fail(voters: Sequenc
     assert problem.effect == ProblemImpact(may_fail=may_fail)
 
 
+@pytest.mark.parametrize(("responds", "may_fail"), [(False, -1), (True, 0)])
+def test_a_lost_majority_is_reported_before_the_leader_resigns(responds: bool, may_fail: int):
+    probes = (asked(101, answers=True), asked(102, 910.0), asked(103, 990.0, answers=responds))
+    seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102, 103))
+    assert [problem.effect.may_fail for problem in look(seen).problems] == [may_fail, may_fail]
+
+
 def test_a_voter_that_answers_and_lacks_the_log_is_looked_at_not_started():
     said = (asked(101, answers=True), asked(102, answers=True))
     seen = snapshot(*said, controller=Controller(101, 7, "quorum"), quorum=led(102))
