@@ -149,7 +149,7 @@ async def test_copy_and_export(tails: Tails, tmp_path: Path, monkeypatch: pytest
     monkeypatch.chdir(tmp_path)
     async with tail_of(tails) as ui:
         one = record(17, value=b'{"id":1}', headers=(("a", None), ("b", b"\xff")))
-        await give(ui, tails.last, [record(16, None, None), one])
+        await give(ui, tails.last, [record(16, None, None), one], is_read_through=True)
         await ui.press("y")
         assert ui.app.clipboard == '{"id":1}'
         await ui.press("ctrl+e")
@@ -185,7 +185,7 @@ async def test_what_is_masked_is_seen_nowhere(
     rules = (MaskRule("ord*", ".card.number"), MaskRule("orders", part=RecordPart.KEY))
     async with tail_of(tails, mask_rules=rules) as ui:
         secret = record(17, b"alice", b'{"card":{"number":"4711-0815","kind":"x"}}')
-        await give(ui, tails.last, [secret, record(18, b"alice", b"card 4711-0815")])
+        await give(ui, tails.last, [secret, record(18, b"alice", b"card 4711-0815")], is_read_through=True)
         assert "  masked" in ui.lines[2]
         seen = [ui.text]
         await ui.press("up", "up", "y", "ctrl+e")
