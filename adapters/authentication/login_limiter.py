@@ -9,6 +9,7 @@ import asyncio
 import math
 import time
 from collections.abc import Awaitable, Callable
+from contextvars import ContextVar
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
@@ -23,6 +24,10 @@ from ktui.aliases import method_aliases
 
 TURN_TIMEOUT_S: Final = 2.0
 """The longest time that a broker which hangs during authentication delays the others."""
+HAS_LOGIN_PRIORITY: Final = ContextVar("HAS_LOGIN_PRIORITY", default=False)
+"""Whether the current task's login takes the next free turn, ahead of those that have waited longer."""
+_MAX_CONCURRENT_LOGINS: Final = 8
+"""The end of the ramp. If the password is revoked, every login in flight is rejected."""
 _BURST_GAP_S: Final = 5.0
 """How long a successful login counts as evidence that the next ones will succeed."""
 _UNPROVEN_BACKOFF_S: Final = 60.0
@@ -35,7 +40,7 @@ know the user.
 class ClusterLoginLimiter:
     """A limiter that decides which brokers may be sent the credentials, and when.
 
-    Concurrent attempts ramp up from one to two to four, because attempts that start together would all be
+    Concurrent attempts ramp up from one to eight, because attempts that start together would all be
     rejected together. If one broker rejects credentials that others accept (it has its own user file, or does
     not have the user yet), only that broker is backed off. The next attempt on another broker shows whether the
     broker or the credentials are at fault.
@@ -49,6 +54,8 @@ class ClusterLoginLimiter:
         """The number of successful attempts in the current burst."""
         self._attempt_finished = asyncio.Event()
         """Set whenever an attempt finishes."""
+        self._priority_turn = asyncio.Event()
+        """Set just before `_attempt_finished`, so that its waiters run first."""
         self.reset()
 
     def reset(self) -> None:
@@ -129,17 +136,22 @@ class ClusterLoginLimiter:
             self._pending -= 1
             if not self._pending:
                 self._accepted = 0
+            self._priority_turn.set()
             self._attempt_finished.set()
-            self._attempt_finished = asyncio.Event()
+            self._priority_turn, self._attempt_finished = asyncio.Event(), asyncio.Event()
 
     @property
     def _was_just_accepted(self) -> bool:
-        """Whether two attempts may start together. A revoked password costs two rejections in either case."""
         return not self.is_in_doubt and self._clock() - self._accepted_at < _BURST_GAP_S
 
-    @property
-    def _is_ramp_full(self) -> bool:
-        return len(self._in_flight) > max(self._accepted, int(self._was_just_accepted))
+    def _is_ramp_full(self, address: Address) -> bool:
+        """Return whether an attempt must wait. A second one need not, if it would follow a rejection anyway."""
+        may_be_second = (
+            self._was_just_accepted
+            and address not in self._in_flight
+            and any(broker not in self._in_flight for broker in self._accepted_by)
+        )
+        return len(self._in_flight) >= min(1 + max(self._accepted, may_be_second), _MAX_CONCURRENT_LOGINS)
 
     def _may_be_hung(self, address: Address) -> bool:
         """Return whether a broker is working on a login, and has not completed one recently."""
@@ -152,10 +164,10 @@ class ClusterLoginLimiter:
         The wait ends after a timeout, provided that the limit on attempts is not used up. A broker that may be hung
         gets one turn at a time, so that its lanes do not keep the other brokers waiting.
         """
-        while self._may_be_hung(address) or self._is_ramp_full:
+        while self._may_be_hung(address) or self._is_ramp_full(address):
             try:
                 async with asyncio.timeout(TURN_TIMEOUT_S):
-                    await self._attempt_finished.wait()
+                    await (self._priority_turn if HAS_LOGIN_PRIORITY.get() else self._attempt_finished).wait()
             except TimeoutError:
                 attempts = len(self._in_flight) + self._cluster_backoff.refusals
                 if attempts < MAX_LOGIN_ATTEMPTS and not self._may_be_hung(address):

@@ -39,7 +39,7 @@ LATE_S: Final = 0.5
 MAX_CONCURRENT_BROKERS: Final = 8
 """The number of brokers that are queried at the same time."""
 _MAX_CONCURRENT_CONNECTS: Final = 64
-"""The number of brokers that a command connects to at the same time. Each further wave would cost a whole login."""
+"""The number of brokers that a command connects to at the same time. Logins have a lower limit of their own."""
 _MAX_VERIFIED_BROKERS: Final = 12
 
 OnSizes = Callable[[int, Mapping[str, Mapping[int, int]], float], Awaitable[None]]

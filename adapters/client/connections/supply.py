@@ -9,6 +9,7 @@ from functools import partial
 from math import inf
 from typing import Final
 
+from ktui.adapters.authentication.login_limiter import HAS_LOGIN_PRIORITY
 from ktui.adapters.client.connections.attempt import MIN_ATTEMPT_S, ConnectAttempt
 from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.connection import Connection
@@ -142,6 +143,7 @@ class ConnectionSupply:
 
     async def _connect(self, lane: Lane, budget_s: float) -> Connection:
         """Open a connection and keep it as the lane's spare, whether or not a caller still waits for it."""
+        HAS_LOGIN_PRIORITY.set(lane is Lane.READ)  # Without the broker poll, everything is shown as stale.
         try:
             connection = await self._open(self._address, budget_s)
         except ConnectError as error:

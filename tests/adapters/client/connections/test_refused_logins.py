@@ -307,6 +307,6 @@ async def test_a_password_that_is_revoked_just_after_a_login_stays_within_the_li
         cluster.password = "new"
         await cluster.cut()
         await asyncio.gather(*map(cluster.want, (Lane.READ, Lane.BULK, Lane.GROUPS)))
-        assert 2 <= len(cluster.refused) <= 3
+        assert 1 <= len(cluster.refused) <= 2
         await cluster.wait(DAY, step_s=HOUR)
         assert len(cluster.refused) == 3

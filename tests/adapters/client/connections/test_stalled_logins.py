@@ -8,7 +8,7 @@ import pytest
 
 from ktui.adapters.authentication import login_limiter
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.common.errors import AuthenticationError, ConnectError
+from ktui.adapters.common.errors import AuthenticationError, ConnectError, ConnectStep
 from tests.adapters.client.connections.stub import Stub
 from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE, verdict
 from tests.adapters.client.connections.test_pool import ask, asked_for
@@ -101,3 +101,21 @@ async def test_a_broker_that_completes_the_handshake_is_no_longer_silent() -> No
             with pytest.raises(ConnectError):
                 await cluster.pool.link(node.address, Lane.READ, timeout_s=1.0, is_urgent=True).versions()
             assert bool(cluster.pool.silence_s(node.address)) is node.is_hung
+
+
+async def test_the_lane_of_the_broker_poll_logs_in_before_queued_lanes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", PATIENCE_S)
+    cluster = Cluster("new", brokers=3)
+    hung = cluster.nodes[0]
+    del hung.answers[AUTHENTICATE]
+    async with cluster.reached_by(login("old")), asyncio.timeout(PATIENCE_S):
+        calls, attempts = [], cluster.pool.network.attempts.values()
+        for node, lane in zip(cluster.nodes, (Lane.BULK, Lane.BULK, Lane.READ), strict=True):
+            calls.append(asyncio.create_task(connect(cluster, node, lane)))
+            while sum(each.step is ConnectStep.SASL for each in attempts) < len(calls):  # noqa: ASYNC110
+                await asyncio.sleep(0)
+        hung.cut()
+        await asyncio.gather(*calls, return_exceptions=True)
+    assert cluster.refused == [2]  # A wrong password is sent only once.
