@@ -45,6 +45,8 @@ class FailureKind(StrEnum):
     TOKEN_SCOPE = "token-scope"
     CLIENT_CERTIFICATE = "client-certificate"
     SERVER_CERTIFICATE = "server-certificate"
+    LOGIN_TIMEOUT = "login-timeout"
+    """The server responded to ApiVersions, but did not finish the SASL exchange."""
 
     @property
     def is_authentication(self) -> bool:
@@ -77,7 +79,7 @@ class ConnectError(AdapterError):
     @property
     def is_silent(self) -> bool:
         """Return whether the attempt timed out, at any stage."""
-        return self.kind is FailureKind.TIMEOUT
+        return self.kind in (FailureKind.TIMEOUT, FailureKind.LOGIN_TIMEOUT)
 
 
 def _kind_from_text(step: ConnectStep, reason: str) -> FailureKind | None:
@@ -133,7 +135,8 @@ class AllAddressesFailedError(ConnectError):
 
     def __init__(self, failures: Sequence[ConnectError]) -> None:
         # A server that got as far as authentication is running, whatever happened at the other addresses.
-        first = next((failure for failure in failures if failure.kind.is_authentication), failures[0])
+        reached = (failure for failure in failures if failure.kind.is_authentication)
+        first = min(reached, key=lambda failure: failure.is_silent, default=failures[0])
         super().__init__(
             ", ".join(failure.address for failure in failures), first.step, first.reason, first.kind
         )

@@ -28,6 +28,7 @@ _ADVICE_BY_STEP: Final = {
     ConnectStep.PERMISSION: "ask an administrator for this permission",
 }
 _ADVICE_BY_KIND: Final[Mapping[FailureKind | None, str]] = {
+    FailureKind.LOGIN_TIMEOUT: "check the brokers' logs and the service that verifies credentials, such as LDAP",
     FailureKind.TICKET: "run kinit",
     FailureKind.KEYTAB: (
         "replace the keytab with one that has the principal's current key, and check that the account is not locked"

@@ -11,6 +11,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.connections.pool import AnyLink, NodeLink
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.describe_cluster import (
@@ -25,7 +26,6 @@ from ktui.adapters.common.errors import (
     AdapterError,
     ClusterMismatchError,
     ConnectError,
-    FailureKind,
     NoResponseError,
     WrongClusterError,
 )
@@ -68,6 +68,7 @@ class BrokersPoller(Poller):
         self._no_quorum_at = self._polled_at = 0.0
         self._last_request_failed = False
         """Whether the last broker that was queried failed to respond."""
+        self._racing: set[asyncio.Task[ClusterDescription]] = set()
         self.last_error: AdapterError | None = None
 
     def period_s(self) -> float:
@@ -87,7 +88,9 @@ class BrokersPoller(Poller):
 
     def _responds_on_another_lane(self, error: AdapterError) -> bool:
         """Return whether the poll timed out, although a broker responded to something else well after it began."""
-        is_timeout = isinstance(error, NoResponseError) or error.kind is FailureKind.TIMEOUT
+        is_timeout = isinstance(error, NoResponseError) or (
+            isinstance(error, ConnectError) and error.is_silent
+        )
         addresses = filter(None, map(self.state.pool.address_of, self.state.brokers))
         heard_at = (self.state.pool.network.node(address).heard_at for address in addresses)
         return (
@@ -187,13 +190,36 @@ class BrokersPoller(Poller):
             )
             links += [self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S) for broker in known]
         self._last_request_failed = True
-        attempts = [partial(self._describe_on_link, link) for link in links]
+        describe = self._describe_in_race if len(links) > 1 else self._describe_on_link
+        attempts = [partial(describe, link) for link in links]
         try:
             response = await first_success(attempts, AdapterError, stagger_s=0, discard=lambda _: None)
         except ExceptionGroup as group:
             raise group.exceptions[0] from None
         self._last_request_failed = False
         return response
+
+    async def _describe_in_race(self, link: Link) -> ClusterDescription:
+        """Describe the cluster, and let the request finish if another one wins.
+
+        Cancelling it would close its connection, which may be the winner's. The next poll would then need a login.
+        """
+        task = asyncio.create_task(self._describe_on_link(link))
+        self._racing.add(task)
+        task.add_done_callback(self._leave_race)
+        try:
+            await asyncio.wait([task])
+        except asyncio.CancelledError:
+            if not isinstance(link, AnyLink | NodeLink) or link.address is None:
+                task.cancel()  # It is still choosing a broker, and the next poll would wait for that.
+            raise
+        return task.result()
+
+    def _leave_race(self, task: asyncio.Task[ClusterDescription]) -> None:
+        """Release a finished request, and retrieve the error that nobody may be waiting for."""
+        self._racing.discard(task)
+        if not task.cancelled():
+            task.exception()
 
     async def _describe_on_link(self, link: Link) -> ClusterDescription:
         """Describe the cluster on one link. Raises NoResponseError if the broker is still starting and lists no

@@ -137,6 +137,7 @@ def _unreachable_title(problem: Problem) -> str:
 
 
 _AUTHENTICATION_STEPS: Final[Mapping[FailureKind | None, str]] = {
+    FailureKind.LOGIN_TIMEOUT: "check the authentication service",
     FailureKind.TICKET: "run kinit",
     FailureKind.KEYTAB: "replace the keytab",
     FailureKind.SERVICE_PRINCIPAL: "check the host name",

@@ -53,7 +53,8 @@ class SocketOpener:
             return TunnelConnectError(
                 str(address), f"no response through {self._via.label} within {timeout_s:.3g} s"
             )
-        return ConnectError(str(address), step, reason, FailureKind.TIMEOUT)
+        kind = FailureKind.LOGIN_TIMEOUT if step is ConnectStep.SASL else FailureKind.TIMEOUT
+        return ConnectError(str(address), step, reason, kind)
 
     async def explain_error(self, address: Address, error: Exception) -> Exception:
         """Return the error that ended a connection, or `TunnelError` if the tunnel knows more about the cause."""

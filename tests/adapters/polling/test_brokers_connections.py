@@ -1,0 +1,81 @@
+"""The broker poll over real connections to stubs whose logins are slow or hang."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from ktui.adapters.authentication import login_limiter
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
+from ktui.adapters.cluster.events import SourceState
+from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.polling import brokers
+from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE
+from tests.adapters.client.connections.test_pool import ask
+from tests.adapters.client.connections.test_refused_logins import Cluster, login
+from tests.adapters.polling.poll_states import Told, state
+from tests.support.patience import PATIENCE_S
+
+
+async def connected_poller(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> tuple[brokers.BrokersPoller, Told]:
+    for node in cluster.nodes:
+        node.answers[ApiKey.METADATA] = b"yes"
+    listed = tuple(
+        DescribedBroker(number, node.address.host, node.address.port, None)
+        for number, node in enumerate(cluster.nodes)
+    )
+
+    async def describe(link: Link) -> ClusterDescription:
+        await ask(link)
+        return ClusterDescription("c", listed, tells_fenced=True)
+
+    monkeypatch.setattr(brokers, "describe_cluster", describe)
+    monkeypatch.setattr(brokers, "QUICK_TIMEOUT_S", PATIENCE_S)
+    poll_state, events = state()
+    poll_state.pool = cluster.pool
+    poller = brokers.BrokersPoller(poll_state, lambda _: None)
+    await poller.poll()
+    return poller, events
+
+
+async def test_recovery_keeps_the_connection_that_responded(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def fail(_: Link) -> ClusterDescription:
+        raise NoResponseError("silent")
+
+    cluster = Cluster("old", brokers=1)
+    async with cluster.reached_by(login("old")):
+        poller, _ = await connected_poller(cluster, monkeypatch)
+        with monkeypatch.context() as outage:
+            outage.setattr(brokers, "describe_cluster", fail)
+            with pytest.raises(NoResponseError):
+                await poller.poll()
+        await poller.poll()
+        await poller.poll()
+        assert cluster.nodes[0].keys().count(AUTHENTICATE) == 1
+
+
+@pytest.mark.parametrize("count", [1, 3])
+async def test_hung_logins_are_not_an_outage(monkeypatch: pytest.MonkeyPatch, count: int) -> None:
+    monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
+    cluster = Cluster("old", brokers=count)
+    async with cluster.reached_by(login("old")):
+        poller, events = await connected_poller(cluster, monkeypatch)
+        monkeypatch.setattr(brokers, "QUICK_TIMEOUT_S", 0.5)
+        for node in cluster.nodes:
+            del node.answers[AUTHENTICATE]
+        await cluster.cut()
+        for _ in range(3):
+            other_poll = ask(cluster.pool.bootstrap_link(Lane.READ, timeout_s=0.5))
+            error = (await asyncio.gather(other_poll, poller.poll(), return_exceptions=True))[1]
+            assert isinstance(error, AdapterError)
+            poller.on_failure(error)
+            fault = events.last(SourceState)
+            assert isinstance(fault, SourceState)
+            assert fault.kind is FailureKind.LOGIN_TIMEOUT, error
+            assert fault.kind.is_authentication
