@@ -42,6 +42,7 @@ from ktui.tui.cli.exits import ExitCode, exit_code_for, print_error, print_note,
 from ktui.tui.cli.output import AsyncStdout
 from ktui.tui.cli.progress_line import ProgressLine
 from ktui.tui.cli.records import tail_json, tail_text
+from ktui.tui.cli.records.tail_notes import LiveNotes
 from ktui.tui.exports import record_json
 from ktui.tui.exports.csv_table import csv_line
 from ktui.tui.exports.line_chunks import line_chunks
@@ -107,9 +108,14 @@ class SearchProgress:
             self._is_hidden = False
 
     async def _poll(self, reading: ActiveTail) -> None:
-        """Update the display periodically, if it is enabled."""
+        """Update the display periodically, if it is enabled. A tail that follows also reports its problems."""
+        notes = LiveNotes()
         while self._is_enabled:
             await asyncio.sleep(_POLL_INTERVAL_S)
+            if reading.view.spec.follows:
+                for message in notes.take(reading.view, asyncio.get_running_loop().time()):
+                    self._line.show("")
+                    print_error(message)
             self.update(reading.view)
 
     def update(self, view: TailSnapshot) -> None:

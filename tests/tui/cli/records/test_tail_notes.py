@@ -1,0 +1,37 @@
+"""Tests for the problems that `ktui tail -f` reports while it runs."""
+
+from dataclasses import replace
+
+from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.tui.cli.records.tail_notes import LiveNotes
+
+HEALTHY = TailSnapshot(TailSpec("orders"))
+FAILING = replace(HEALTHY, places=[PartitionPosition(2, 0, 0, 0, is_read=True, trouble="refused")])
+
+
+def test_a_note_is_reported_once() -> None:
+    notes, view = LiveNotes(), replace(HEALTHY, notes=("expired",))
+    assert [notes.take(view, now) for now in (0, 1)] == [["expired"], []]
+
+
+def test_a_lasting_outage_and_its_end_are_reported_once() -> None:
+    notes = LiveNotes()
+    assert notes.take(FAILING, 0) == []
+    assert "orders-2: refused" in notes.take(FAILING, 5)[0]
+    assert notes.take(FAILING, 6) == []
+    assert "resumed" in notes.take(HEALTHY, 7)[0]
+    assert notes.take(HEALTHY, 8) == []
+
+
+def test_a_failed_tail_has_not_resumed() -> None:
+    notes = LiveNotes()
+    notes.take(FAILING, 0)
+    assert notes.take(FAILING, 5)
+    assert notes.take(replace(FAILING, stopped=StopReason.FAILED), 6) == []
+
+
+def test_similar_notes_are_reported_once_a_minute() -> None:
+    notes = LiveNotes()
+    taken = [notes.take(replace(HEALTHY, notes=(f"throttled {now}s",)), now) for now in (1, 2.5, 70)]
+    assert taken == [["throttled 1s"], [], ["throttled 70s"]]
