@@ -138,6 +138,13 @@ def _lacks_names(content: Any, steps: Sequence[PathStep]) -> bool:
         return any(_lacks_names(each, steps if isinstance(first, str) else steps[1:]) for each in content)
     if not isinstance(content, dict) or (isinstance(first, str) and any(map(str.isdecimal, content))):
         return True
+    if isinstance(steps[0], RecursiveStep):
+        named = set(_matching_keys(content, first))
+        nested = (
+            value for key, value in content.items() if key not in named and isinstance(value, dict | list)
+        )
+        if any(_lacks_names(value, steps) for value in nested):
+            return True
     if first == "payload" and first not in content:
         return _lacks_names(content, steps[1:])
     return any(_lacks_names(content[key], steps[1:]) for key in _matching_keys(content, first))

@@ -134,3 +134,13 @@ def test_a_small_value_takes_little_memory(data: bytes) -> None:
         assert tracemalloc.get_traced_memory()[1] < 4 << 20
     finally:
         tracemalloc.stop()
+
+
+@pytest.mark.parametrize("card", [["secret"], {0: "secret"}, {"number": "secret"}])
+def test_a_recursive_mask_holds_in_nested_messagepack(card: object) -> None:
+    decoder = Decoder(
+        masks=Masks([MaskRule("t", "..number")]), formats=RecordFormats(value=DataFormat.MSGPACK)
+    )
+    shown = decoder.read(msgpack.packb({"order": {"card": card}}), "t", RecordPart.VALUE).text
+    assert "secret" not in shown
+    assert (shown == MASK) == ("number" not in card)
