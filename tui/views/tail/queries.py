@@ -43,9 +43,9 @@ class QueryRun(TailRun):
 
 
 def counting_by(spec: TailSpec, fields: str) -> TailSpec:
-    """Return the spec that counts a tail's matches by the typed fields. Raises `CommandError` if they are invalid."""
+    """Return the spec that counts a tail's matches by the typed fields, or by key. Raises `CommandError`."""
     try:
-        return replace(spec, query=replace(spec.query, count_by=parse_fields(fields)))
+        return replace(spec, query=replace(spec.query, count_by=parse_fields(fields.strip() or "key")))
     except ValueError as error:
         raise CommandError(f"Cannot count: {error}.") from None
 
