@@ -221,6 +221,11 @@ def _average_record_size(rates: RatesSnapshot, key: RateKey) -> float | None:
     return rates.record_bytes(key) if isinstance(key, str) else rates.total_record_sizes.get(key)
 
 
+def max_sample_gap_s(rates: RatesSnapshot, span: ChartSpan = SPANS[0]) -> float:
+    """Return the longest normal time between samples. A longer gap means that ktui was not sampling."""
+    return max(span.joined_s, 3 * rates.active_period_s)
+
+
 def _build_series(
     name: str, key: RateKey, span: ChartSpan, rates: RatesSnapshot, *, factor: float | None
 ) -> ChartSeries:
@@ -230,7 +235,7 @@ def _build_series(
         None if mean is None or factor is None else derived_from([mean], mean * factor)
         for mean in _moving_average(points)
     )
-    joined_s = max(span.joined_s, 3 * rates.active_period_s) if span.seconds else inf
+    joined_s = max_sample_gap_s(rates, span) if span.seconds else inf
     return ChartSeries(name, tuple(point.at for point in points), values, joined_s=joined_s)
 
 

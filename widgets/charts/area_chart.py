@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from datetime import tzinfo
 from functools import lru_cache
-from math import ceil
+from math import ceil, inf
 from typing import Final
 
 from ktui.frozen import frozen
@@ -49,6 +49,8 @@ class AreaData:
     zone: tzinfo | None = None
     happened: tuple[ChartEvent, ...] = ()
     """The events to mark, oldest first."""
+    joined_s: float = inf
+    """The longest time that one point can cover. A longer gap between points is drawn as unknown."""
 
 
 def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.BLOCKS) -> tuple[Line, ...]:
@@ -67,7 +69,7 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     cell_s = data.span_s / cells
     end = ceil(data.end / cell_s) * cell_s
     start = end - cells * cell_s
-    columns = _column_means(data.points, start, cell_s / 2, 2 * cells)
+    columns = _column_means(data, start, cell_s / 2, 2 * cells)
     newest = round(cells * HIGHLIGHTED_FRACTION)
     labels = {round((1 - mark / scale[-1]) * (rows - 1)): data.number(mark) for mark in scale}
     tones = [Tone.PAST] * (cells - newest) + [Tone.ACCENT] * newest
@@ -114,14 +116,16 @@ def _stack(left: float | None, right: float | None, top: float, rows: int, glyph
     return _cell_column(*heights, rows, glyphs) if any(heights) else _ZERO.rjust(rows)
 
 
-def _column_means(points: Points, start: float, column_s: float, count: int) -> list[float | None]:
+def _column_means(data: AreaData, start: float, column_s: float, count: int) -> list[float | None]:
     """Return the mean value of each of `count` columns, or None for a column without samples.
 
     If there are more columns than seconds, several columns show the same sample.
     """
     columns: list[list[float]] = [[] for _ in range(count)]
-    previous_time = points[0][0] - 1.0 if points else 0.0
-    for timestamp, value in points:
+    previous_time = data.points[0][0] - 1.0 if data.points else 0.0
+    for timestamp, value in data.points:
+        if timestamp - previous_time > data.joined_s:
+            previous_time = timestamp - 1.0
         first, last = (round((edge - start) / column_s) for edge in (previous_time, timestamp))
         previous_time = timestamp
         if value is None:

@@ -183,6 +183,8 @@ def _controller_summary(snapshot: ClusterSnapshot) -> Line:
     quorum = snapshot.quorum
     if snapshot.has_no_controller:
         return (TextRun("  no controller", Tone.BAD),)
+    if snapshot.controller is None and not snapshot.is_controller_unsupported:
+        return (TextRun("  controller "), TextRun("unknown", _controller_label(snapshot).tone))
     if quorum is None or snapshot.controller is None:
         return (TextRun("  controller "), _controller_label(snapshot))
     voters = len(quorum.voters)
@@ -215,6 +217,8 @@ def _controller_label(snapshot: ClusterSnapshot) -> TextRun:
     if controller is None:
         if snapshot.is_controller_unsupported:
             return TextRun(CONTROLLER_UNSUPPORTED, Tone.MUTED)
+        if snapshot.authentication_fault is not None:
+            return TextRun("unknown", Tone.MUTED)
         reason = safe(snapshot.controller_reason or "unknown")
         return TextRun(reason, Tone.BAD if snapshot.controller_reason else Tone.MUTED)
     epoch = "" if controller.epoch is None else f", epoch {controller.epoch}"

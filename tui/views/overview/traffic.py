@@ -15,6 +15,7 @@ from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import SparkWidths, shared_scale_max, sparkline_samples
 from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.text.application_rate import application_history, split_produce_rate
+from ktui.tui.text.chart_data import max_sample_gap_s
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate, size, size_with_unit, spaced_rate
 from ktui.tui.text.names import short_name
@@ -117,6 +118,7 @@ def _chart_data(facts: OverviewFacts) -> AreaData:
         short_number,
         facts.times.shown_zone,
         timeline_markers(facts.timeline)[-MAX_EVENT_MARKS:],
+        max_sample_gap_s(facts.rates),
     )
 
 

@@ -20,6 +20,7 @@ from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.cells.rates import OF_PARTITIONS, RateRenderer, shared_scale_max
 from ktui.tui.lists.partition_health import unhealthy_partition_indexes
+from ktui.tui.text.chart_data import max_sample_gap_s
 from ktui.tui.text.formats import UNKNOWN, counted, first_few, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
@@ -194,7 +195,14 @@ def _rate_chart_lines(topic: Topic, context: TopicDetailContext, width: int) -> 
     if not any(value for _, value in points):
         return ()
     span = next((span for span in SPANS_S if span >= points[-1].at - known[0]), SPANS_S[-1])
-    data = AreaData(points, points[-1][0], span, short_number, context.zone)
+    data = AreaData(
+        points,
+        points[-1][0],
+        span,
+        short_number,
+        context.zone,
+        joined_s=max_sample_gap_s(context.rates.rates),
+    )
     chart = area_chart(data, width, CHART_ROWS - 1, context.glyphs)
     return ((TextRun("   Messages per second", Tone.MUTED),), *chart)
 

@@ -25,6 +25,7 @@ from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.snapshot import RatesSnapshot
+from ktui.lower_bound import LowerBound
 from ktui.tui.lists.impact import ImpactLevel, ImpactScanner
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text.times import TimeFormatter
@@ -431,3 +432,15 @@ def test_the_next_step_stays_visible_in_a_small_terminal(height: int) -> None:
     visible = [plain(row.line) for row in health.panel.rows[: health.region.height - 1]]
     assert len(visible) > 4
     assert any("Next:" in text for text in visible)
+
+
+@pytest.mark.parametrize(("period_s", "glyph"), [(1.0, "·"), (40.0, "░")], ids=["suspended", "slow pace"])
+def test_the_time_in_which_ktui_was_suspended_is_charted_as_unknown(period_s: float, glyph: str) -> None:
+    curve = ((NOW - 41, 100.0), (NOW - 40, 100.0), (NOW, LowerBound(60)))
+    seen = replace(facts(small()), rates=RatesSnapshot(active_period_s=period_s), curve=curve)
+    assert glyph * 35 in lines(chart_panel(seen, 64, 8))[-2]
+
+
+def test_the_title_of_the_brokers_panel_does_not_use_a_reason_as_the_controller() -> None:
+    snapshot = replace(small(), controller=None, quorum=None, controller_reason="ktui cannot authenticate")
+    assert plain(broker_panel(facts(snapshot), 80, 3).title).endswith("controller unknown")
