@@ -20,6 +20,7 @@ from ktui.adapters.cluster.problems.brokers import (
     check_cluster_unreachable,
     check_down_brokers,
     check_silent_brokers,
+    mark_if_starting,
 )
 from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.cluster.problems.internal_topics import check_internal_topics
@@ -113,9 +114,8 @@ class ProblemDetector:
         if not self._last_inputs or self._last_inputs[0] is not snapshot:
             self._check_snapshot(snapshot)
         self._last_inputs, self.changes_at = inputs, connector_problems.next_escalation_time(connectors, now)
-        found = [
-            problem for check in TIME_DEPENDENT_CHECKS for problem in check(snapshot)
-        ] + self._cluster_problems
+        found = [problem for check in TIME_DEPENDENT_CHECKS for problem in check(snapshot)]
+        found += (mark_if_starting(snapshot, problem) for problem in self._cluster_problems)
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
         self.changes_at = min(self.changes_at, self.unclean.changes_at)
         found += connector_problems.connector_problems(connectors, now)

@@ -218,6 +218,8 @@ class Problem:
     """Why the cluster is unreachable. For `SuggestedAction.AUTHENTICATE`, this is the kind of credentials."""
     blocked_by: ProblemKind | None = None
     """The kind of problem that must be fixed before this problem's next step can work."""
+    may_be_running: bool = False
+    """Whether a node to start appears to be hung or already starting, so that it should be checked instead."""
     key: str = field(init=False)
     """The problem's stable identifier, which stays the same if the problem resolves and recurs."""
 

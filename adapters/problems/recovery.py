@@ -66,7 +66,9 @@ def _active_and_required(problems: Sequence[Problem]) -> list[Problem]:
     for problem in listed:  # This also visits the appended brokers, which may wait for others.
         for broker in set(problem.start_first or ()) - included:
             included.add(broker)
-            ignored = replace(problem, about=ProblemSubject(broker=broker), start_first=None)
+            ignored = replace(
+                problem, about=ProblemSubject(broker=broker), start_first=None, may_be_running=False
+            )
             listed.append(down.get(broker, ignored))
     return listed
 
@@ -76,7 +78,12 @@ def _broker_steps(pending: Sequence[Problem]) -> Iterator[RecoveryStep]:
     while pending:
         ids = {problem.about.broker for problem in pending}
         ready = [problem for problem in pending if ids.isdisjoint(problem.start_first or ())] or pending
-        step = {problem.key: problem for problem in ready if problem.kind is ready[0].kind}
+        first = min(ready, key=lambda problem: problem.may_be_running)
+        step = {
+            problem.key: problem
+            for problem in ready
+            if problem.kind is first.kind and problem.may_be_running == first.may_be_running
+        }
         yield tuple(sorted(step.values(), key=lambda problem: problem.about.broker or 0))
         pending = [problem for problem in pending if problem.key not in step]
 

@@ -321,7 +321,7 @@ def _describe_start(problem: Problem) -> str:
         return "restore quorum first" if is_quorum else "start ZooKeeper first"
     if first := [*map(str, problem.start_first or ())]:
         return f"start broker{'s' if len(first) > 1 else ''} {join_with_conjunction(first, 'and')} first"
-    return f"start {_component_to_start(problem)}"
+    return f"{'check' if problem.may_be_running else 'start'} {_component_to_start(problem)}"
 
 
 def _component_to_start(problem: Problem) -> str:

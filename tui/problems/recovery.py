@@ -24,7 +24,7 @@ def describe_step(step: RecoveryStep) -> str:
         return next_step(first).words
     names = [str(problem.about.broker) for problem in step[:_MAX_NAMED_BROKERS]]
     names += [f"{len(step) - len(names):,} more"] if len(step) > len(names) else []
-    verb = "start" if first.next is SuggestedAction.START else "check"
+    verb = "start" if first.next is SuggestedAction.START and not first.may_be_running else "check"
     return f"{verb} broker{'s' if len(step) > 1 else ''} {join_with_conjunction(names, 'and')}"
 
 

@@ -19,7 +19,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
-from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health
+from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, has_running_controller
 from ktui.adapters.cluster.problems.replica_deficits import (
     DeficitCounts,
     ReplicaDeficit,
@@ -57,6 +57,7 @@ _ALL_STALE_WARNING: Final = (
     "every start order risks electing a stale replica; set unclean.leader.election.enable=false to avoid "
     "losing records"
 )
+_STARTING: Final = "this node's controller is up, so the broker is probably still starting"
 CLUSTER_UNREACHABLE_KEY: Final = problem_key(ProblemKind.CLUSTER_UNREACHABLE, ProblemSubject())
 
 
@@ -172,6 +173,16 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         )
 
 
+def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
+    """Mark a missing broker whose process is already running. Return any other problem unchanged."""
+    if problem.kind is not ProblemKind.BROKER_MISSING or problem.about.broker is None:
+        return problem
+    broker = snapshot.broker(problem.about.broker)
+    if broker is None or not has_running_controller(snapshot, broker):
+        return problem
+    return replace(problem, may_be_running=True, reason=problem.reason or _STARTING)
+
+
 def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a warning for each active broker that does not respond. Other clients may still reach it."""
     for broker in snapshot.brokers:
@@ -186,7 +197,8 @@ def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                 SuggestedAction.CHECK_BROKER,
                 "still registered, but hung, stopped or cut off from this machine",
                 (CLUSTER_UNREACHABLE_KEY,),
-                is_at_least=True,  # The broker may have hung long before ktui's first request.
+                # Without a version, the broker has never responded, and may have hung before ktui connected.
+                is_at_least=broker.version is None,
             )
 
 

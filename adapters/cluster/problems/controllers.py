@@ -9,6 +9,7 @@ from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
     NO_ZOOKEEPER,
     ZOOKEEPER_NOT_RESPONDING,
+    BrokerState,
     ClusterSnapshot,
     ControllerProbe,
     Mode,
@@ -116,7 +117,14 @@ def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
         else SuggestedAction.LOOK,
         snapshot.controller_reason,
         () if responding else (CLUSTER_UNREACHABLE_KEY,),  # no node is left to report a leader
+        may_be_running=any(_may_be_hung(snapshot, probe) for probe in down),
     )
+
+
+def _may_be_hung(snapshot: ClusterSnapshot, probe: ControllerProbe) -> bool:
+    """Return whether the controller is part of a combined node whose broker is registered, but silent."""
+    broker = None if probe.id is None else snapshot.broker(probe.id)
+    return broker is not None and broker.state is BrokerState.UP and broker.silent_since is not None
 
 
 def _majority_lost_at(probes: Sequence[ControllerProbe], down: Sequence[ControllerProbe]) -> float | None:
@@ -143,6 +151,7 @@ def _missing_controller_problem(
         SuggestedAction.START,
         probe.reason,
         (NO_CONTROLLER_KEY, *_combined_node_keys(snapshot, probe.id)),
+        may_be_running=_may_be_hung(snapshot, probe),
     )
 
 

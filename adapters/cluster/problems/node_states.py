@@ -11,7 +11,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, ControllerProbe, QuorumReplica
-from ktui.adapters.cluster.problems.quorum_lag import has_current_log
+from ktui.adapters.cluster.problems.quorum_lag import MAX_VOTER_LAG_S, has_current_log
 
 
 class NodeCondition(StrEnum):
@@ -97,6 +97,17 @@ def probed_voter_health(snapshot: ClusterSnapshot, probe: ControllerProbe) -> No
     if probe.since is None and not _reaches_any(snapshot.controllers):
         return NodeHealth(NodeCondition.NOT_RESPONDING)
     return NodeHealth(NodeCondition.DOWN, probe.since)
+
+
+def has_running_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:
+    """Return whether a missing broker is part of a combined node whose controller is up."""
+    if broker.since is not None and snapshot.taken_at - broker.since <= 2 * MAX_VOTER_LAG_S:
+        return False  # A voter that has just stopped still counts as caught up.
+    if snapshot.has_no_controller:
+        return any(probe.id == broker.id and probe.answers for probe in snapshot.controllers)
+    if snapshot.quorum is None or snapshot.controller is None or snapshot.is_unanswered:
+        return False
+    return any(voter.id == broker.id and has_current_log(snapshot, voter) for voter in snapshot.quorum.voters)
 
 
 def observer_health(snapshot: ClusterSnapshot, observer: QuorumReplica) -> NodeHealth:

@@ -267,3 +267,48 @@ def test_a_stale_broker_waits_for_a_fenced_one_with_newer_data() -> None:
     assert (
         text(next_step_line(stale, snapshot, str, 120, among)) == "Next: check broker 3, then start broker 2"
     )
+
+
+def test_a_hung_combined_node_is_checked_rather_than_started() -> None:
+    found = problems(without_quorum(1, replace(up(2), silent_since=START), voters=(1, 2, 3))).by_key
+    assert shell_step(found["broker-not-responding:2"]) == "check broker 2"
+    assert shell_step(found["controller-missing:2"]) == "check controller 2"
+    assert shell_step(found["controller-missing:3"]) == "start controller 3"
+    assert shell_step(found["no-controller"]) == "check controller 2 or 3"
+
+
+@pytest.mark.parametrize(
+    ("behind_s", "missing_s", "steps"),
+    [
+        (0.1, 60, "start broker 3, then check broker 102"),
+        (60, 60, "start brokers 3 and 102"),
+        (2, 2, "start brokers 3 and 102"),
+    ],
+    ids=["starting", "down", "just stopped"],
+)
+def test_a_node_that_is_starting_is_not_started_again(behind_s: float, missing_s: float, steps: str) -> None:
+    snapshot = builders.kraft([], quorum=builders.quorum(behind_s=behind_s))
+    scripted = ScriptedCluster()
+    scripted.load(topic("orders", partition(0, (1, 3, 102), (1,))))
+    since = snapshot.taken_at - missing_s
+    missing = (replace(up(node), state=BrokerState.MISSING, since=since) for node in (3, 102))
+    snapshot = replace(
+        scripted.reducer.snapshot,
+        brokers=(up(1), *missing),
+        quorum=snapshot.quorum,
+        controller=snapshot.controller,
+        taken_at=snapshot.taken_at,
+    )
+    found = problems(snapshot)
+    assert steps in text(
+        next_step_line(found.by_key["broker-missing:102"], snapshot, str, 120, found.problems)
+    )
+
+
+@pytest.mark.parametrize(("version", "is_at_least"), [("4.1", False), (None, True)])
+def test_a_hang_has_a_start_time_if_the_broker_responded_before(
+    version: str | None, is_at_least: bool
+) -> None:
+    brokers = (up(1), up(2), replace(up(3), version=version, silent_since=START))
+    hang = problems(replace(cluster(1, 2, 3).reducer.snapshot, brokers=brokers)).worst
+    assert (hang.since, hang.is_at_least) == (START, is_at_least)

@@ -194,6 +194,8 @@ class ProblemListRows:
             return (TextRun(f"start {','.join(map(str, problem.start_first))} first"),)
         if problem.kind is ProblemKind.NO_CONTROLLER:
             return (TextRun("restore quorum"),)
+        if problem.may_be_running:
+            return (TextRun("check it"),)
         return (TextRun("start brokers" if problem.kind is ProblemKind.CLUSTER_UNREACHABLE else "start it"),)
 
     def index_of(self, key: Hashable) -> int | None:
