@@ -34,6 +34,7 @@ from ktui.adapters.changes.shell import (
     format_kafka_command,
     format_ktui_command,
     format_rollback_command,
+    with_connection_args,
 )
 from ktui.adapters.changes.topics.definition import save_definition
 from ktui.adapters.changes.waiting import WaitPolicy
@@ -182,6 +183,10 @@ class ChangeExecutor:
         objections = self._guard.refusals(
             _guarded_change(change, identity.cluster_id, is_internal=is_internal)
         )
+        warnings = (with_connection_args(warning, self._target) for warning in draft.warnings)
+        refusals = (
+            replace(one, sentence=with_connection_args(one.sentence, self._target)) for one in draft.refusals
+        )
         return ChangePlan(
             change=change,
             operation=operation.name,
@@ -192,7 +197,7 @@ class ChangeExecutor:
             receiver=draft.receiver or identity.receiver,
             facts=draft.facts,
             impact=draft.impact,
-            warnings=(*self._guard.near_misses(operation.topics(change)), *draft.warnings),
+            warnings=(*self._guard.near_misses(operation.topics(change)), *warnings),
             undo=draft.undo,
             command=" && ".join(
                 format_ktui_command(operation.command_args(part), self._target)
@@ -200,7 +205,7 @@ class ChangeExecutor:
             ),
             kafka_command=format_kafka_command(kafka_args, self._target) if kafka_args else None,
             confirmation=operation.confirmation(change),
-            refusals=(*objections, *missing, *draft.refusals),
+            refusals=(*objections, *missing, *refusals),
             definitions=draft.definitions,
             disks=draft.disks,
             disk_limit=draft.disk_limit,
@@ -284,6 +289,7 @@ class ChangeExecutor:
             raise
         self._on_done(plan.change)
         notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
+        notes = tuple(with_connection_args(note, self._target) for note in notes)
         file = outcome.rollback_path
         rollback = (
             None if file is None else format_rollback_command(file, self._target, outcome.rollback_options)
@@ -357,7 +363,7 @@ class ChangeExecutor:
         except asyncio.CancelledError:
             result = "not sent" if listener.stage is ChangeStage.CHECKING else result
             detail = operation.interruption_message(plan.change, listener.stage)
-            report(ChangeProgress(ChangeStage.INTERRUPTED, detail))
+            report(ChangeProgress(ChangeStage.INTERRUPTED, with_connection_args(detail, self._target)))
             raise
         finally:
             audit_note = self._audit.write_result(intent, result, detail)

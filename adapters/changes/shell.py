@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Final
 
 from ktui.adapters.changes.topic_spec import CreateTopic, format_assignment
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
+
+_RUN_COMMAND: Final = re.compile(r"ktui (partition balance --(?:resume|cancel))")
 
 
 def format_ktui_command(words: Sequence[str], target: ConnectionConfig) -> str:
@@ -43,6 +47,14 @@ def format_rollback_command(file: Path, target: ConnectionConfig, options: tuple
     return format_ktui_command(
         ("partition", "reassign", *options, "--reassignment-json-file", str(file)), target
     )
+
+
+def with_connection_args(advice: str, target: ConnectionConfig) -> str:
+    """Add the connection options to the resume and cancel commands in a message.
+
+    Without them, a pasted command would act at once on the default cluster, which may be another one.
+    """
+    return _RUN_COMMAND.sub(lambda match: format_ktui_command(match[1].split(), target), advice)
 
 
 def topic_spec_args(change: CreateTopic) -> list[str]:

@@ -63,6 +63,31 @@ def spread_notes(placement: Placement) -> Iterator[str]:
         )
 
 
+def removal_notes(placement: Placement) -> Iterator[str]:
+    """Yield a note if removing replicas leaves a broker with a larger part of a topic, well above its fair share."""
+    spread = placement.spread
+    crowded: list[tuple[int, str]] = []
+    for topic, indexes in spread.partitions.items():
+        if all(len(placement.replicas[index]) >= len(placement.origin[index]) for index in indexes):
+            continue
+        before = Counter(chain.from_iterable(placement.origin[index] for index in indexes))
+        after = Counter(chain.from_iterable(placement.replicas[index] for index in indexes))
+        old_total, total = before.total(), after.total()
+        for broker, count in after.items():
+            excess = count - round_up(MAX_SHARE * spread.fair_share(topic, broker))
+            if broker in spread.weights and excess > 0 and count * old_total > before[broker] * total:
+                share = (
+                    f"{count:,} of {total:,} replicas of {topic} (now {before[broker]:,} of {old_total:,})"
+                )
+                crowded.append((-excess, f"broker {broker} will hold {share}"))
+    if crowded:
+        yield (
+            f"The topic spread gets worse: {name_some([text for _, text in sorted(crowded)])}. The plan favors "
+            "in-sync replicas, racks and preferred leaders. To choose the brokers, use ktui partition reassign "
+            "--assignment."
+        )
+
+
 def rack_notes(placement: Placement, topics: Iterable[str]) -> Iterator[str]:
     """Yield a note about the partitions that span fewer racks than they could, both before and after the plan."""
     racks = {broker.id: broker.rack for broker in placement.layout.brokers if broker.rack is not None}

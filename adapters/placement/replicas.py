@@ -16,6 +16,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.placement.brokers import disk_rooms
+from ktui.adapters.placement.concentration import removal_notes
 from ktui.adapters.placement.jbod import identify_disks
 from ktui.adapters.placement.model import DEFAULT_LIMIT, ClusterLayout, PartitionState, PlacementPlan
 from ktui.adapters.placement.notes import (
@@ -121,7 +122,12 @@ def plan_replication_factor(
     placer.fill(vacancies, ())
     notes = (*layout.notes, *broker_notes(layout.brokers, limit), *placer.notes(vacancies))
     return build_plan(
-        placer.placement, (*(notes if vacancies else ()), *full_disk_notes(layout.brokers, limit))
+        placer.placement,
+        (
+            *(notes if vacancies else ()),
+            *removal_notes(placer.placement),
+            *full_disk_notes(layout.brokers, limit),
+        ),
     )
 
 

@@ -2,11 +2,22 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
+from typing import Final
 
-from ktui.adapters.changes.reassignments.batched.journal import HOW_TO_CONTINUE
+from ktui.adapters.changes.reassignments.batched.journal import (
+    CANCEL_COMMAND,
+    HOW_TO_CONTINUE,
+    RESUME_COMMAND,
+)
 from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
 from ktui.widgets.text.cells import Line, TextRun
+
+_CONNECTION_ARGS: Final = re.compile(
+    rf"(?<={RESUME_COMMAND})( --.+?)(\. To give up and .*?{CANCEL_COMMAND})\1"
+)
+"""The connection options that follow both commands of `HOW_TO_CONTINUE`."""
 
 
 def with_console_keys(lines: tuple[Line, ...], key: Callable[[str], str]) -> tuple[Line, ...]:
@@ -17,6 +28,7 @@ def with_console_keys(lines: tuple[Line, ...], key: Callable[[str], str]) -> tup
     }
 
     def rewrite(text: str) -> str:
+        text = _CONNECTION_ARGS.sub(r"\2", text)
         for shell_advice, console_advice in replacements.items():
             text = text.replace(shell_advice, console_advice)
         return text

@@ -64,6 +64,7 @@ from ktui.adapters.changes.reassignments.rollback import (
 from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
 )
+from ktui.adapters.changes.shell import with_connection_args
 from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -81,6 +82,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.parsing.fields import Values
 from ktui.adapters.placement.model import DEFAULT_LIMIT, Move, PlacementPlan, Replicas
+from ktui.adapters.placement.notes import name_brokers
 from ktui.frozen import frozen
 
 MAX_REASSIGNED_PARTITIONS: Final = 1_000
@@ -125,6 +127,8 @@ class Reassign(Change):
     """Whether the user specified `limit`, which then also applies to brokers that the user chose."""
     from_broker: int | None = None
     """The broker that replicas are moved off, even if only those of some topics."""
+    earlier_rates: ExistingRates | None = None
+    """The throttle rates of the brokers involved when the plan was made."""
 
 
 class ReassignOperation(Operation[Reassign]):
@@ -220,8 +224,10 @@ class ReassignOperation(Operation[Reassign]):
         running = await best_effort(fetch_reassignments(context.admin, context.target.timeout_s))
         original = original_replicas(current, unknown_to_none(running) or {})
         min_isr_warnings, refusals = await check_fewer_replicas(context, original, change.moves)
+        brokers = _involved_brokers(change, current) & context.identity.brokers.keys()
+        rates = await ExistingRates.read(context.admin, brokers)
         return PlanDraft(
-            await _with_files(context, replace(change, before=current), original),
+            await _with_files(context, replace(change, before=current, earlier_rates=rates), original),
             request="AlterPartitionReassignments: "
             f"{format_count(len(change.moves), 'partition')}{_throttle_suffix(change)}",
             undo="While the reassignment is running, cancel it. After it completes, reassign with the rollback "
@@ -240,7 +246,7 @@ class ReassignOperation(Operation[Reassign]):
                 *_plan_warnings(change, current, running),
                 *min_isr_warnings,
                 *_down_broker_warnings(change, down),
-                *await _check_throttles(context, change, current, unknown_to_none(running) or {}),
+                *await _check_throttles(context, change, rates, unknown_to_none(running) or {}),
             ),
             refusals=() if change.ignores_min_isr else refusals,
             disks=() if change.placement is None else change.placement.brokers,
@@ -274,7 +280,7 @@ class ReassignOperation(Operation[Reassign]):
             return message
         if change.rollback_path is not None and os.access(change.rollback_path, os.R_OK):
             message += f" The rollback file {change.rollback_path} has the original assignment."
-        return message if change.throttle is None else f"{message} {_THROTTLE_REMAINS}"
+        return " ".join((message, *_remaining_throttle_notes(change)))
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Reassign) -> ChangeEvidence:
         if change.journal is not None:
@@ -366,7 +372,8 @@ async def _with_files(
         return replace(change, original=original, rollback_path=new_rollback_path(context.state_folder))
     cluster_id = context.identity.cluster_id
     if (unfinished := await asyncio.to_thread(find_journal, context.state_folder, cluster_id)) is not None:
-        raise unfinished_run_error(unfinished)
+        error = unfinished_run_error(unfinished)
+        raise with_message(error, with_connection_args(str(error), context.target))
     disks = await read_disks(context.admin, moves, context.identity.brokers)
     log_dirs = {
         move.partition: move.log_dirs for move in (change.placement.moves if change.placement else ())
@@ -468,7 +475,7 @@ async def _wait_for_completion(
     try:
         incomplete = await wait_for_reassignments(context, accepted, throttle)
     except NoResponseError as error:
-        notes = () if change.throttle is None else (_THROTTLE_REMAINS,)
+        notes = tuple(_remaining_throttle_notes(change))
         return ChangeEvidence(
             str(error), False, unknown="The reassignments continue on the cluster.", notes=notes
         )
@@ -509,8 +516,21 @@ def _started_evidence(change: Reassign, count: int, lost: str | None) -> ChangeE
         unknown="It is unknown whether the reassignment has started.",
         unseen=f"Started reassigning {format_count(count, 'partition')}.",
         pending=OutcomeState.STARTED,
-        notes=() if change.throttle is None else (_THROTTLE_REMAINS,),
+        notes=tuple(_remaining_throttle_notes(change)),
     )
+
+
+def _remaining_throttle_notes(change: Reassign) -> Iterator[str]:
+    """Yield the notes about a throttle that stays set, with the rates that it replaced, which no journal keeps."""
+    if change.throttle is None:
+        return
+    earlier = {} if change.earlier_rates is None else change.earlier_rates.throttled
+    for rate, brokers in group_by_rate(earlier).items():
+        yield (
+            f"The previous throttle on {name_brokers(brokers)} was {rate}. If you still need that rate, check it "
+            "after clearing the throttle, and set it again."
+        )
+    yield _THROTTLE_REMAINS
 
 
 def _plan_lines(change: Reassign, current: Mapping[TopicPartition, Replicas]) -> Iterator[str]:
@@ -581,12 +601,10 @@ def _format_failure(key: TopicPartition, result: ChangeResult) -> str:
 async def _check_throttles(
     context: PlanContext,
     change: Reassign,
-    current: Mapping[TopicPartition, Replicas],
+    existing: ExistingRates,
     running: Mapping[TopicPartition, Reassignment],
 ) -> Iterator[str]:
-    """Read the existing throttles of the brokers involved, and return the warnings about throttling."""
-    brokers = _involved_brokers(change, current) & context.identity.brokers.keys()
-    existing = await ExistingRates.read(context.admin, brokers)
+    """Read which running reassignments are throttled, and return the warnings about throttling."""
     may_remove = change.throttle is not None and change.moves_per_broker is None
     busy = await brokers_of_throttled_moves(context.admin, running if may_remove else {})
     return _throttle_warnings(change, existing, busy)

@@ -153,3 +153,9 @@ def test_the_replica_to_remove(isr: Replicas, is_up: bool, factor: int, left: Re
     layout = with_broker(with_partition(parse("5@1,2,3", 3, racks="aab"), 0, isr=isr), 1, is_up=is_up)
     plan = plan_replication_factor(layout, factor)
     assert (afters(plan), plan.moved_bytes) == ([left], 0)
+
+
+def test_a_lower_factor_warns_if_it_concentrates_a_topic() -> None:
+    (note,) = plan_replication_factor(parse("5@1,2 5@1,3 " * 3, 3), 1).notes
+    assert "broker 1 will hold 6 of 6 replicas of t (now 6 of 12)" in note
+    assert not plan_replication_factor(parse("5@1,2 5@2,3 5@3,1 " * 2, 3), 1).notes

@@ -166,7 +166,10 @@ async def test_an_unfinished_balance_is_announced_and_resumed() -> None:
         pass
     async with on_brokers(cluster) as ui:
         await see(ui, "Z resumes it")
-        await open_plan(ui, "Moves the remaining 3 partitions")
+        await ui.press("Z")
+        await see(ui, "3 of 3 partitions left, throttle 50 MB/s")
+        await ui.press("ctrl+s")
+        await see(ui, "Moves the remaining 3 partitions")
         await confirm(ui)
         await see(ui, "Reassigned 3 partitions.")
     assert cluster.audit()[-1]["operation"] == "resume-balance"

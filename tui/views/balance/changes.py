@@ -16,6 +16,7 @@ from ktui.adapters.changes.reassignments.balance_request import (
 )
 from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
 from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
+from ktui.adapters.changes.reassignments.broker_rates import format_rate
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
@@ -73,11 +74,14 @@ async def cancel(app: DialogHost, chosen: Selection) -> None:
 async def _offer_resume(app: DialogHost, journal: MoveJournal) -> None:
     """Open the form that resumes a balance, filled in with its settings."""
     left = f"{number(len(journal.remaining))} of {counted(len(journal.moves), 'partition')} left"
+    # The field stays empty, because a rate entered there would also raise a broker's lower rate.
+    rate = journal.settings.throttle
+    throttle = "no throttle" if rate is None else f"throttle {format_rate(rate)}"
     await show_change_form(
         app,
         ResumeBalanceOperation(),
         {},
-        f"Resume the unfinished balance: {left}",
+        f"Resume the balance: {left}, {throttle}",
         offered=settings_texts(RequestedSettings().over(journal.settings)),
         make_dialog=_dialog_factory(app),
     )

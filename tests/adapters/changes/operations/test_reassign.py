@@ -12,7 +12,7 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
-from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
 from ktui.adapters.changes.plan import ChangeOutcome, ChangeProgress, ChangeStage, OutcomeState
 from ktui.adapters.changes.reassignments import completion
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
@@ -347,3 +347,17 @@ async def test_the_plan_warns_that_a_running_reassignment_shares_the_new_rate(
     assert "share the new rate" in " ".join((await operator.plan(second)).warnings)
     cluster.arrive(*ORDERS)
     assert "share the new rate" not in " ".join((await operator.plan(second)).warnings)
+
+
+async def test_a_throttle_that_stays_set_reports_the_rate_that_it_replaced(
+    operator: ChangeExecutor, cluster: SlowCluster
+) -> None:
+    cluster.brokers = {"2": {LEADER_RATE: "777"}}
+    plan = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE, waits=False))
+    outcome = await operator.apply(plan, typed=plan.confirmation.expected)
+    assert isinstance(plan.change, Reassign)
+    for text in (
+        outcome.notes[0],
+        ReassignOperation().interruption_message(plan.change, ChangeStage.WAITING),
+    ):
+        assert "broker 2 was 777 bytes/s as leader" in text

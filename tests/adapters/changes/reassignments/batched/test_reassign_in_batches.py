@@ -171,3 +171,29 @@ async def test_a_waiting_process_restores_the_order_after_a_cancellation(
     await run(executor, Reassign({("orders", 0): (3, 2), ("orders", 1): (3, 2)}))
     assert cluster.row(("orders", 0)).replicas == (1, 2)
     assert read_reassignment_file(rollback_files(cluster)[0]) == {("orders", 1): (1, 2)}
+
+
+async def test_the_resume_and_cancel_commands_select_the_same_cluster(cluster: MovingCluster) -> None:
+    cluster.put("orders", ((1, 2),) * 3)
+    paths = ChangePaths(cluster.state_folder / "audit.jsonl", cluster.state_folder / "deleted")
+    executor = ChangeExecutor(
+        cluster, ConnectionConfig(name="eu prod"), paths=paths, patience=cluster.context.patience
+    )
+    change = Reassign(MOVES, 5_000, moves_per_broker=1)
+    plan = await executor.plan(change)
+    assert "--resume --profile 'eu prod'" in " ".join(plan.warnings)
+    reports: list[ChangeProgress] = []
+
+    def interrupt(progress: ChangeProgress) -> None:
+        reports.append(progress)
+        if cluster.copying and not task.cancelling():
+            task.cancel()
+
+    task = asyncio.create_task(executor.apply(plan, typed="yes", report=interrupt))
+    with pytest.raises(asyncio.CancelledError):
+        await task
+    with pytest.raises(RequestError) as refused:
+        await executor.plan(change)
+    for text in (reports[-1].sentence, str(refused.value)):
+        assert "--resume --profile 'eu prod'" in text
+        assert "--cancel --profile 'eu prod'" in text

@@ -1,0 +1,18 @@
+"""Shell advice as the console shows it."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.reassignments.batched.journal import HOW_TO_CONTINUE
+from ktui.adapters.changes.shell import with_connection_args
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.text.console_advice import with_console_keys
+from ktui.widgets.text.cells import line
+
+
+@pytest.mark.parametrize("target", [ConnectionConfig(), ConnectionConfig(name="eu. prod")])
+def test_console_commands_replace_shell_commands_with_their_options(target: ConnectionConfig) -> None:
+    ((run,),) = with_console_keys((line(with_connection_args(HOW_TO_CONTINUE, target)),), str)
+    assert "run :balance. " in run.text
+    assert run.text.endswith("run :cancel-balance.")
