@@ -328,16 +328,7 @@ def make_cluster(
     pictures.set_limits(target.limits)
     brokers = create_broker_lookup(target, ahead.pool if ahead else None)
     pool, zookeeper_access = brokers.pool, brokers.zookeeper
-    controller_security = target.security_for_controllers()
-    controllers = pool
-    if controller_security is not None:
-        controllers = BrokerPool(
-            (),
-            connector=pool.opener_for(controller_security),
-            identity=pool.identity,
-            connect_timeout_s=target.timeout_s,
-            network=pool.network,
-        )
+    controllers = _controller_pool(target, pool)
     poll = PollSource(
         target,
         pool,
@@ -361,6 +352,20 @@ def make_cluster(
     log = _create_metadata_log_source(poll) if target.live_log else None
     sources: list[ClusterSource] = [source for source in (log, zookeeper, poll) if source is not None]
     return LiveCluster(target, pool, controllers, poll, pictures, zookeeper, sources, with_log_dirs)
+
+
+def _controller_pool(target: ConnectionConfig, brokers: BrokerPool) -> BrokerPool:
+    """Return the brokers' pool, or a separate one if the controllers have their own security settings."""
+    security = target.security_for_controllers()
+    if security is None:
+        return brokers
+    return BrokerPool(
+        (),
+        connector=brokers.opener_for(security),
+        identity=brokers.identity,
+        connect_timeout_s=target.timeout_s,
+        network=brokers.network,
+    )
 
 
 def _create_state_publisher() -> StatePublisher:

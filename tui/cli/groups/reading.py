@@ -61,6 +61,17 @@ async def describe_groups(
             print_lines(describe_lines(group, detail, settings, is_coloured=supports_colour()))
         print_read_failures(reader.faults)
     missing = [name for name in requested if name not in known]
+    _print_missing(missing, offline, list(known))
+    if reason is not None:
+        print_error(reason)
+    if offline:
+        return ExitCode.NO_CONNECTION
+    is_hidden = any(detail.is_partial for detail in details.values())
+    return ExitCode.REFUSED if missing or is_hidden else ExitCode.DONE
+
+
+def _print_missing(missing: Sequence[str], offline: Sequence[str], known: Sequence[str]) -> None:
+    """Print why each missing group was not found."""
     for name in offline:
         print_error(safe(offline_group_message(name)))
     if absent := [name for name in missing if name not in offline]:
@@ -68,9 +79,3 @@ async def describe_groups(
 
         for message in missing_messages("Group", absent, known):
             print_error(message)
-    if reason is not None:
-        print_error(reason)
-    if offline:
-        return ExitCode.NO_CONNECTION
-    is_hidden = any(detail.is_partial for detail in details.values())
-    return ExitCode.REFUSED if missing or is_hidden else ExitCode.DONE
