@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import os
+import json
 import shlex
 import shutil
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
@@ -75,14 +74,19 @@ def fill(servers: str) -> None:
             subprocess.run([*command, "-Xenable.idempotence=true"], stdin=file, check=True)
 
 
+MEASURE: Final = """
+import json, resource, subprocess, sys, time
+began = time.perf_counter()
+output = subprocess.run(sys.argv[1], shell=True, stdout=subprocess.PIPE, text=True).stdout
+seconds, usage = time.perf_counter() - began, resource.getrusage(resource.RUSAGE_CHILDREN)
+resident = usage.ru_maxrss * (1 if sys.platform == "darwin" else 1024)
+json.dump([seconds, usage.ru_utime + usage.ru_stime, resident / 1e6, output], sys.stdout)
+"""
+
+
 def measure(command: str) -> Run:
-    began = time.perf_counter()
-    with subprocess.Popen(["sh", "-c", command], stdout=subprocess.PIPE, text=True) as process:
-        assert process.stdout is not None
-        output = process.stdout.read()
-        _, _, usage = os.wait4(process.pid, 0)
-    resident = usage.ru_maxrss * (1 if sys.platform == "darwin" else 1024)
-    return Run(time.perf_counter() - began, usage.ru_utime + usage.ru_stime, resident / 1e6, output)
+    """Run the command from a small process, because a child's peak memory starts at the size of its parent."""
+    return Run(*json.loads(subprocess.check_output([sys.executable, "-c", MEASURE, command])))
 
 
 def tail(servers: str, options: str) -> Run:
