@@ -80,7 +80,7 @@ def test_the_console_has_the_words_and_keys_that_the_guide_names() -> None:
     keys = set(re.findall(r"`([A-Za-z0-9])`", text))
     assert words
     assert keys
-    assert words - {word for command in COMMANDS for word in command.words} == set()
+    assert words - {word for command in COMMANDS for word in command.aliases} == set()
     assert keys - {command.key_text for command in COMMANDS} == set()
 
 
@@ -135,7 +135,7 @@ def test_the_page_of_keys_has_every_key_and_every_word_without_one() -> None:
     quoted = re.findall(r"`([^`]+)`", (ROOT / "docs/keys.md").read_text())
     said = {word.replace("ctrl+", "^") for text in quoted for word in text.split()} | set("12345678")
     keys = {command.key_text for command in COMMANDS if command.keys}
-    words = {f":{command.words[0]}" for command in COMMANDS if not command.keys and command.words}
+    words = {f":{command.aliases[0]}" for command in COMMANDS if not command.keys and command.aliases}
     assert sorted((keys | words) - said) == []
 
 

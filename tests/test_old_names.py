@@ -5,12 +5,16 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from ktui.adapters.changes.operation import Operation
 from ktui.aliases import method_aliases
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Command, HelpGroup
+from ktui.tui.actions.selection import Selection
 
 RELEASED = Path(__file__).parent / "support" / "released_names.txt"
 
@@ -221,3 +225,22 @@ import ktui.adapters.zookeeper.wire
 thread.join()
 """
     run(program)
+
+
+def test_a_renamed_field_keeps_its_keyword_and_its_attribute() -> None:
+    @frozen
+    class Labelled(Selection):
+        label: str = ""
+
+    assert Selection(thing="a") == Selection(resource="a") == replace(Selection(resource="b"), thing="a")
+    assert Labelled(thing="a", label="b").thing == "a"
+    assert Command("a", "", "a", "", HelpGroup.SCREENS, words=("b",)).display_name == ":b"
+
+
+def test_an_operation_can_set_its_class_attributes_under_their_released_names() -> None:
+    class Custom(Operation):
+        uses, typed_again, can_be_tried = ("use",), ("NAME", "help"), True
+
+    assert Custom.documented_changes == ("use",)
+    assert Custom.confirm_option == ("NAME", "help")
+    assert Custom.supports_validation

@@ -417,7 +417,7 @@ def _with_required_permissions(error: AuthorizationError, operation: Operation[A
     The first missing permission is often implied by the required ones, and the user should only have to request
     them once.
     """
-    use = operation.uses[0]
+    use = operation.documented_changes[0]
     if not use.rights:
         return error
     permissions = " and ".join(grant.text for grant in use.rights)

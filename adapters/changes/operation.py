@@ -147,10 +147,13 @@ def _has_timed_out(response: object) -> bool:
     faults="field_errors",
     foreseen="resolve_scope",
     interrupted="interruption_message",
+    can_be_tried="supports_validation",
     kafka_words="kafka_command_args",
     needs="required_permissions",
     tried="dry_run_message",
+    typed_again="confirm_option",
     undone="not_done_text",
+    uses="documented_changes",
     words="command_args",
 )
 class Operation(ABC, Generic[C]):
@@ -165,7 +168,7 @@ class Operation(ABC, Generic[C]):
     """The name in the audit log and the registry, such as `delete-topic`."""
     change: ClassVar[type[Change]]
     """The `Change` subclass that this operation handles."""
-    uses: ClassVar[tuple[DocumentedChange, ...]]
+    documented_changes: ClassVar[tuple[DocumentedChange, ...]]
     """The documented uses. There is only one unless the operation applies to several resource types."""
     done: ClassVar[str]
     """The past participle used in messages, such as `deleted`."""
@@ -177,9 +180,9 @@ class Operation(ABC, Generic[C]):
     """The introductory text of the form."""
     action: ClassVar[str] = ""
     """The label of the dialog's button, if it differs from the first word of the documented use."""
-    typed_again: ClassVar[tuple[str, str]] = ("", "")
+    confirm_option: ClassVar[tuple[str, str]] = ("", "")
     """The metavar and help text of `--confirm`. Both are empty if no name or phrase must be typed."""
-    can_be_tried: ClassVar[bool] = False
+    supports_validation: ClassVar[bool] = False
     """Whether the cluster can validate the change without applying it."""
     reads_snapshot: ClassVar[bool] = False
     """Whether `plan` reads `PlanContext.snapshot`. Only then does the CLI wait for the full cluster metadata."""
@@ -236,7 +239,11 @@ class Operation(ABC, Generic[C]):
         Describe is omitted, because planning has already described the resources.
         """
         resources = self.resources(change)
-        grants = (grant for grant in self.uses[0].rights if grant.operation is not AclOperation.DESCRIBE)
+        grants = (
+            grant
+            for grant in self.documented_changes[0].rights
+            if grant.operation is not AclOperation.DESCRIBE
+        )
         return tuple(
             need for grant in grants for need in grant.requirements_for(resources.get(grant.kind, ()))
         )

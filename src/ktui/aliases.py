@@ -107,6 +107,16 @@ def method_aliases(**new_names: str) -> Callable[[_Class], _Class]:
     return add_aliases
 
 
+def field_aliases(**new_names: str) -> Callable[[_Class], _Class]:
+    """Return a decorator that keeps the released field names of a `@frozen` class, as attributes and as keywords."""
+
+    def add_aliases(cls: _Class) -> _Class:
+        cls._field_aliases = new_names  # type: ignore[attr-defined]
+        return method_aliases(**new_names)(cls)
+
+    return add_aliases
+
+
 def _is_ktui_class(cls: type) -> bool:
     return cls.__module__.startswith("ktui.")
 

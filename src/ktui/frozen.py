@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import MISSING, Field, FrozenInstanceError, dataclass, field, fields
+from functools import wraps
 from typing import Any, TypeVar, dataclass_transform, overload
 
 T = TypeVar("T")
@@ -82,7 +83,21 @@ def _compile_init(cls: type[Any]) -> Callable[..., None]:
     exec(f"def __init__({', '.join(['self', *arguments])}):\n {body}", namespace)
     initialiser: Callable[..., None] = namespace["__init__"]
     initialiser.__qualname__ = f"{cls.__qualname__}.__init__"
-    return initialiser
+    aliases = getattr(cls, "_field_aliases", None)
+    return _accept_old_keywords(initialiser, aliases) if aliases else initialiser
+
+
+def _accept_old_keywords(initialiser: Callable[..., None], new_names: dict[str, str]) -> Callable[..., None]:
+    """Wrap `__init__` so that it also accepts the names that `ktui.aliases.field_aliases` lists."""
+
+    @wraps(initialiser)
+    def translate(*args: object, **keywords: object) -> None:
+        # The old name wins, because `dataclasses.replace` also passes the previous value under the new name.
+        for old_name in keywords.keys() & new_names.keys():
+            keywords[new_names[old_name]] = keywords.pop(old_name)
+        initialiser(*args, **keywords)
+
+    return translate
 
 
 def _parameter_sources(specs: Sequence[Field[Any]], namespace: dict[str, Any]) -> Iterator[str]:

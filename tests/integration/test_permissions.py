@@ -271,7 +271,7 @@ def words_of(name: str, use: DocumentedChange, spare: str) -> tuple[tuple[str, .
 CHANGED: Final = [
     (operation.name, use)
     for operation in OPERATIONS
-    for use in operation.uses
+    for use in operation.documented_changes
     if use.rights
     and operation.name
     not in {

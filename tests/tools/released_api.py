@@ -104,6 +104,8 @@ def breakage(path: str, released: Signature | None) -> str | None:
         target = getattr(target, member, None)
     if released is None or (current := signature_of(target)) is None:
         return None
+    aliases = getattr(target, "_field_aliases", {})
+    released = {kind: [aliases.get(name, name) for name in names] for kind, names in released.items()}
     if current["positional"][: len(released["positional"])] != released["positional"]:
         return f"takes {current['positional']} instead of {released['positional']}"
     if lost := set(released["keyword"]) - {*current["positional"], *current["keyword"]}:

@@ -7,7 +7,7 @@ from dataclasses import KW_ONLY
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
-from ktui.aliases import method_aliases
+from ktui.aliases import field_aliases, method_aliases
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -73,6 +73,7 @@ class CommandLocation:
     """The step to take on that screen before the command works, such as "Select a topic"."""
 
 
+@field_aliases(helps="is_remedy", leads="destination", stands_for="specializes", words="aliases")
 @method_aliases(spoken="display_name")
 @frozen
 class Command:
@@ -88,7 +89,7 @@ class Command:
     group: HelpGroup
     _: KW_ONLY
     shown: str = ""
-    words: tuple[str, ...] = ()
+    aliases: tuple[str, ...] = ()
     """The names of the command on the command line. The first is shown and completed, and `[keys]` accepts it too."""
     keywords: str = ""
     """The synonyms that find the command in the palette and on the command line, separated by a comma and a space."""
@@ -106,15 +107,15 @@ class Command:
     """The dotted path, below `ktui.tui`, of the function that opens the dialog. If empty, a form is built from
     the operation's fields.
     """
-    stands_for: str = ""
+    specializes: str = ""
     """The generic command whose key runs this command when a resource of this type is selected."""
     makes_new: bool = False
     """Whether the command creates a resource. It then ignores marks, and a generated form asks for every field."""
-    leads: Callable[[SelectionSource], Location | None] | None = None
+    destination: Callable[[SelectionSource], Location | None] | None = None
     """The function that returns the location to navigate to from the current view, or None if there is no target."""
     starts_over: bool = False
     """Whether navigating clears the back stack, as opening a numbered screen does."""
-    helps: bool = False
+    is_remedy: bool = False
     """Whether the command is suggested when a resource of its type has a problem."""
     is_local: bool = False
     """Whether only some views offer the command."""
@@ -152,4 +153,4 @@ class Command:
     @property
     def display_name(self) -> str:
         """Return the name used in messages: `:word`, or the quoted title if the command has no word."""
-        return f":{self.words[0]}" if self.words else f'"{self.title}"'
+        return f":{self.aliases[0]}" if self.aliases else f'"{self.title}"'

@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from ktui.adapters.changes.change import DocumentedChange
 
 
-READ_ACCESS: Final = tuple(seen for kind in KINDS for seen in kind.seen())
+READ_ACCESS: Final = tuple(seen for kind in KINDS for seen in kind.read_access())
 """The read-only data that ktui shows, with the permissions that each item requires."""
 
 
@@ -58,7 +58,7 @@ def documented_changes() -> tuple[DocumentedChange, ...]:
     """Return the documented uses of every cluster operation, with their required permissions."""
     from ktui.adapters.changes.registry import OPERATIONS
 
-    return tuple(use for operation in OPERATIONS for use in operation.uses)
+    return tuple(use for operation in OPERATIONS for use in operation.documented_changes)
 
 
 MONITORING_PERMISSIONS: Final = (
@@ -90,7 +90,7 @@ def _markdown_lines() -> Iterator[str]:
     yield "| Data | Permission | Screens | Commands | Without the permission |"
     yield "|---|---|---|---|---|"
     for access in READ_ACCESS:
-        words = tuple(BY_NAME[name].command.words[0] for name in screens_showing(access))
+        words = tuple(BY_NAME[name].command.aliases[0] for name in screens_showing(access))
         usages = (_format_code_list(words, ":"), _format_code_list(access.shell, "ktui "))
         yield f"| {access.what} | {access.permissions_text or 'none'} | {usages[0]} | {usages[1]} | {access.without} |"
     yield ""

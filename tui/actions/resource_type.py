@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from ktui.aliases import method_aliases
+from ktui.aliases import field_aliases, method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.command import Command
 from ktui.tui.actions.screen import Screen
@@ -21,6 +21,7 @@ def _no_read_access() -> tuple[DataAccess, ...]:
     return ()
 
 
+@field_aliases(at="find_resource", seen="read_access")
 @method_aliases(stand_in="specialized_command")
 @frozen
 class ResourceType:
@@ -33,11 +34,11 @@ class ResourceType:
     """The singular name used in messages, such as `group`."""
     screens: tuple[Screen, ...] = ()
     commands: tuple[Command, ...] = ()
-    seen: Callable[[], tuple[DataAccess, ...]] = _no_read_access
+    read_access: Callable[[], tuple[DataAccess, ...]] = _no_read_access
     """The function that lists the data shown for this type and the permissions required to read it."""
     page: str = ""
     """The name of the detail screen for a single resource."""
-    at: Callable[[str, ClusterState], Resource | None] | None = None
+    find_resource: Callable[[str, ClusterState], Resource | None] | None = None
     """The function that returns the resource on the detail screen, given the subject of the location."""
     for_name: Callable[[ClusterSnapshot, str, str], str | None] | None = None
     """The function that picks a command for an unknown word after `:`, given the word and the remaining text."""
@@ -47,4 +48,4 @@ class ResourceType:
 
         For example, `delete` becomes `delete-group` for groups.
         """
-        return next((candidate for candidate in self.commands if candidate.stands_for == command), None)
+        return next((candidate for candidate in self.commands if candidate.specializes == command), None)

@@ -44,11 +44,11 @@ def resource_at(place: Location | None, picture: ClusterState) -> Resource | Non
     for kind in KINDS:
         if (
             place is not None
-            and kind.at is not None
+            and kind.find_resource is not None
             and place.screen == kind.page
             and place.subject is not None
         ):
-            return kind.at(str(place.subject), picture)
+            return kind.find_resource(str(place.subject), picture)
     return None
 
 
@@ -56,5 +56,7 @@ def troubleshooting_commands(thing: Resource | None) -> frozenset[str]:
     """Return the names of the commands to suggest when this resource has a problem."""
     kind = resource_type_of(thing)
     return (
-        frozenset() if kind is None else frozenset(command.name for command in kind.commands if command.helps)
+        frozenset()
+        if kind is None
+        else frozenset(command.name for command in kind.commands if command.is_remedy)
     )

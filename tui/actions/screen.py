@@ -89,10 +89,10 @@ class Screen(NamedTuple):
             self.title or self.name,
             self.help,
             HelpGroup.SCREENS,
-            words=tuple(filter(None, (self.word, self.name, *self.words))),
+            aliases=tuple(filter(None, (self.word, self.name, *self.words))),
             keywords=self.keywords,
             argument=self.argument,
-            leads=self.leads,
+            destination=self.leads,
             starts_over=self.key.isdigit(),
             in_replay=self.in_replay,
         )

@@ -73,7 +73,7 @@ def search(query: str, preferred: Collection[str] = ()) -> list[CommandMatch]:
     return sorted(
         found,
         key=lambda result: (
-            "-".join(_tokenize(query)) not in result.command.words,
+            "-".join(_tokenize(query)) not in result.command.aliases,
             -result.match,
             -_relevance(result.command, terms),
             not _build_index(result.command).words.issuperset(_tokenize(query)),
@@ -163,7 +163,7 @@ def _is_close_match(term: str, words: Collection[str]) -> bool:
 @cache
 def _build_index(command: Command) -> _Index:
     """Build and cache the search index of a command."""
-    names, keywords = (command.title, *command.words), tuple(_split_keywords(command))
+    names, keywords = (command.title, *command.aliases), tuple(_split_keywords(command))
     words = _searchable_words((*names, *keywords))
     return _Index(
         frozenset(map(_normalize, names)),

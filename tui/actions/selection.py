@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
 
-from ktui.aliases import method_aliases
+from ktui.aliases import field_aliases, method_aliases
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -40,6 +40,7 @@ class Resource:
 ResourceT = TypeVar("ResourceT", bound=Resource)
 
 
+@field_aliases(thing="resource")
 @method_aliases(one="resource_as")
 @frozen
 class Selection:
@@ -52,13 +53,13 @@ class Selection:
     partitions: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     setting: str | None = None
     """The config key under the cursor."""
-    thing: Resource | None = None
+    resource: Resource | None = None
     """The selected broker, group or other resource that has its own type."""
     listed: str = ""
     """The resource type that the view lists, set even if the list is empty."""
     is_marked: bool = False
     marked: tuple[Resource, ...] = ()
-    """The marked resources of the same type as `thing`, which is the first of them."""
+    """The marked resources of the same type as `resource`, which is the first of them."""
     marked_configs: tuple[str, ...] = ()
     """The keys of the marked configs of one topic or broker."""
 
@@ -69,16 +70,16 @@ class Selection:
 
     def resource_as(self, kind: type[ResourceT]) -> ResourceT | None:
         """Return the selected resource if it is an instance of `kind`, or None otherwise."""
-        return self.thing if isinstance(self.thing, kind) else None
+        return self.resource if isinstance(self.resource, kind) else None
 
     def resources_as(self, kind: type[ResourceT]) -> tuple[ResourceT, ...]:
         """Return the marked resources, or else the selected one, as far as they are instances of `kind`."""
-        return tuple(resource for resource in self.marked or (self.thing,) if isinstance(resource, kind))
+        return tuple(resource for resource in self.marked or (self.resource,) if isinstance(resource, kind))
 
     @property
     def values(self) -> Mapping[str, Any]:
         """Return the values that the selection supplies to a change, keyed by field name."""
-        resource_values = {} if self.thing is None else self.thing.values
+        resource_values = {} if self.resource is None else self.resource.values
         return {"topic": self.topic, "topics": self.topics, "partitions": self.partitions, **resource_values}
 
 

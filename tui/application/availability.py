@@ -36,7 +36,7 @@ class ConsoleContext(Protocol):
 
 def target_location(shown: ConsoleContext, command: Command) -> Location | None:
     """Return the location that the command opens from the current view, or None."""
-    return None if command.leads is None else command.leads(shown.pages.view)
+    return None if command.destination is None else command.destination(shown.pages.view)
 
 
 def available_commands(shown: ConsoleContext) -> frozenset[str]:
@@ -104,7 +104,7 @@ def _inapplicable_reason(shown: ConsoleContext, command: Command, offers: frozen
     is_missing = (
         (command.is_local and command.name not in offers)
         or (command.needs_topic and shown.pages.view.current_topic() is None)
-        or (command.leads is not None and not _changes_location(shown, command))
+        or (command.destination is not None and not _changes_location(shown, command))
     )
     return not_available_message(shown, command) if is_missing else None
 

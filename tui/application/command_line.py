@@ -41,7 +41,7 @@ def parse(text: str, snapshot: ClusterSnapshot | None = None) -> ParsedCommand:
     if command is None or (argument and command.argument is NO_ARGUMENT):
         command, argument = _resolve(word, argument)
     if error := _argument_error(command, argument):
-        raise CommandError(f":{command.words[0]} {error}.")
+        raise CommandError(f":{command.aliases[0]} {error}.")
     return ParsedCommand(command, argument)
 
 
@@ -112,14 +112,14 @@ def _complete_word(start: str, offered: list[tuple[str, ...]]) -> list[str]:
 
     if found := [words[0] for words in offered if any(word.startswith(start) for word in words)]:
         return found
-    similar = (result.command.words for result in search(start) if result.match >= Match.DESCRIPTION)
+    similar = (result.command.aliases for result in search(start) if result.match >= Match.DESCRIPTION)
     return [words[0] for words in similar if words in offered]
 
 
 def _completable_words(may_change: bool, is_replay: bool) -> Iterable[tuple[str, ...]]:
     """Return the words of each command that is allowed in this mode (live or replay, locked or unlocked)."""
     commands = (c for c in dict.fromkeys(BY_WORD.values()) if c.in_replay in (None, is_replay))
-    return (c.words for c in commands if may_change or not c.changes_cluster)
+    return (c.aliases for c in commands if may_change or not c.changes_cluster)
 
 
 def _complete_theme(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:

@@ -175,7 +175,7 @@ class CommandDispatcher:
             if (waiting := self._handlers[name]()) is not None:
                 await waiting
         elif command.argument.is_required:
-            self._open_command_bar(f"{command.words[0]} ")
+            self._open_command_bar(f"{command.aliases[0]} ")
         else:
             view = self._host.pages.view
             (view.run_table_command if name in view.table_commands() else view.run_command)(name)
@@ -208,7 +208,9 @@ class CommandDispatcher:
                 await self.run(name)
             elif command.needs_topic and selection.topics and current.topics == selection.topics:
                 # A tail's cursor advances by itself.
-                self._host.open_change(resolve_command(command, selection.thing, selection.listed), selection)
+                self._host.open_change(
+                    resolve_command(command, selection.resource, selection.listed), selection
+                )
             else:
                 self._host.refuse("The selection has changed. Check it and try again.")
 
@@ -452,7 +454,7 @@ class CommandDispatcher:
         selection = command.argument.about(argument) if argument else self._current_selection(command)
         if selection == Selection() and command.argument.needed:
             raise CommandError(f"{command.display_name} requires {command.argument.needed}.")
-        self._host.open_change(resolve_command(command, selection.thing, selection.listed), selection)
+        self._host.open_change(resolve_command(command, selection.resource, selection.listed), selection)
 
     def _current_selection(self, command: Command) -> Selection:
         """Return the selection in the current view that the command applies to."""
@@ -460,7 +462,8 @@ class CommandDispatcher:
         if command.needs_topic and (topic := view.current_topic()) is not None:
             chosen = view.current_selection()
             is_topic_command = (
-                resolve_command(command, chosen.thing, chosen.listed) is command and not command.stands_for
+                resolve_command(command, chosen.resource, chosen.listed) is command
+                and not command.specializes
             )
             return Selection(topics=(topic,)) if is_topic_command else self._with_marks(command, chosen)
         if not command.is_local:
@@ -472,7 +475,7 @@ class CommandDispatcher:
         marked = self._host.pages.view.marked_resources()
         if not marked or resolve_command(command, marked[0]).makes_new:
             return selection
-        return replace(selection, thing=marked[0], marked=marked, is_marked=True)
+        return replace(selection, resource=marked[0], marked=marked, is_marked=True)
 
 
 def copy_confirmation(text: str) -> str:

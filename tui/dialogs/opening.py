@@ -62,9 +62,9 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
         return
     if command.makes_new:
         chosen = Selection()
-    elif (kind := resource_type_of(chosen.thing)) is not None and command not in kind.commands:
+    elif (kind := resource_type_of(chosen.resource)) is not None and command not in kind.commands:
         # The user of a quota is not a SCRAM user, although both use the same field name.
-        chosen = replace(chosen, thing=None, marked=())
+        chosen = replace(chosen, resource=None, marked=())
     await prompt_for_change(app, OPERATIONS_BY_NAME[command.operation], chosen)
 
 
@@ -75,7 +75,7 @@ async def prompt_for_change(
 
     `offered` holds the initial text of the inputs.
     """
-    known, resource = chosen.values, chosen.thing
+    known, resource = chosen.values, chosen.resource
     resource_values = {} if resource is None else resource.values
     offered = offered or ({} if resource is None or len(chosen.marked) > 1 else resource.offered)
     here = {
@@ -154,5 +154,5 @@ async def show_change_form(
 
 def _operation_title(operation: Operation[Any]) -> str:
     """Return the operation's description, capitalized for use as a dialog title."""
-    description = operation.uses[0].what
+    description = operation.documented_changes[0].what
     return description[:1].upper() + description[1:]

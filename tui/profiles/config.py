@@ -38,7 +38,7 @@ _ALIASES: Final = {
 }  # fmt: skip
 SETTINGS: Final = ("theme", "ascii", "utc", "recordings", "inline_secrets", "keys", "profiles")
 COMMAND_ALIASES: Final = {
-    command.words[0]: name for name, command in BY_NAME.items() if command.words[0] != name
+    command.aliases[0]: name for name, command in BY_NAME.items() if command.aliases[0] != name
 }
 """The `:` words that `[keys]` accepts besides the released names of their commands."""
 _ORIGINAL_KEYS: Final = frozenset({
@@ -202,7 +202,7 @@ def _parse_keymap(table: ConfigTable) -> Mapping[str, str]:
     for name, key in bindings.items():
         for other, taken in all_keys.items():
             if other != name and taken.intersection(key.split(",")):
-                other_name = configured_names.get(other, BY_NAME[other].words[0])
+                other_name = configured_names.get(other, BY_NAME[other].aliases[0])
                 raise keys.error(
                     configured_names[name],
                     f"{key} is already bound to {other_name}. Bind {other_name} to a different key",

@@ -61,7 +61,7 @@ def _complete_broker_or_rack(snapshot: ClusterSnapshot, prefix: str) -> Iterator
 
 BROKER: Final = Argument(
     "ID", "a broker ID, for example 1", read=_parse_broker_id,
-    about=lambda text: Selection(thing=SelectedBroker(_parse_broker_id(text))), names=_complete_broker_id,
+    about=lambda text: Selection(resource=SelectedBroker(_parse_broker_id(text))), names=_complete_broker_id,
 )  # fmt: skip
 
 NODES: Final = Argument("[ID...|RACK]", names=_complete_broker_or_rack)
@@ -132,15 +132,16 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("leaders-only", "l", "leaders only", "show only partitions this broker leads", HelpGroup.SHOWING,
-                words=("leaders-only",), is_local=True, where=_OPEN_BROKER),
+                aliases=("leaders-only",), is_local=True, where=_OPEN_BROKER),
         Command("out-of-sync", "o", "out of sync", "show only this broker's out-of-sync replicas", HelpGroup.SHOWING,
-                words=("out-of-sync",), is_local=True, where=_OPEN_BROKER,
+                aliases=("out-of-sync",), is_local=True, where=_OPEN_BROKER,
                 keywords="lagging replicas, replica lag, follower lag"),
         Command("tell-me", "m", "notify", "ring when the next broker is safe to stop", HelpGroup.SHOWING,
-                words=("notify",), is_local=True, in_replay=False, where=CommandLocation("may-stop"), keywords="bell, "
+                aliases=("notify",), is_local=True, in_replay=False, where=CommandLocation("may-stop"),
+                keywords="bell, "
                 "beep"),
         Command("unregister", "", "unregister broker", "unregister a removed broker (KRaft)", HelpGroup.CHANGING,
-                words=("unregister",), argument=BROKER, operation="unregister-broker", is_local=True,
+                aliases=("unregister",), argument=BROKER, operation="unregister-broker", is_local=True,
                 where=CommandLocation("brokers", "Select a stopped broker"),
                 keywords="decommission node, remove broker, deregister, retire broker"),
     ),

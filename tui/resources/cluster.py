@@ -42,5 +42,5 @@ RESOURCE_TYPE: Final = ResourceType(
                keywords="timeline, log, activity, what happened, leader changes, isr shrink, isr expand, flapping, "
                "unclean election, failover, isr changes, isr expansion, controller changes"),
     ),
-    seen=_read_access,
+    read_access=_read_access,
 )  # fmt: skip

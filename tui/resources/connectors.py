@@ -100,11 +100,11 @@ _SELECT: Final = CommandLocation("connectors", "Select a connector")
 
 
 def _connector_command(
-    name: str, help_text: str, *, stands_for: str = "", keywords: str = "", where: CommandLocation = _SELECT
+    name: str, help_text: str, *, specializes: str = "", keywords: str = "", where: CommandLocation = _SELECT
 ) -> Command:
     """Create a change command for the selected connector. The operation and dialog function are derived from `name`."""
-    return Command(name, "", name.replace("-", " "), help_text, HelpGroup.CHANGING, words=(name,), operation=name,
-                   opens=f"views.connectors.changes.{name.partition('-')[0]}", stands_for=stands_for, is_local=True,
+    return Command(name, "", name.replace("-", " "), help_text, HelpGroup.CHANGING, aliases=(name,), operation=name,
+                   opens=f"views.connectors.changes.{name.partition('-')[0]}", specializes=specializes, is_local=True,
                    where=where, keywords=keywords, makes_new=name == "create-connector",
                    accepts_marks=name not in ("create-connector", "edit-connector"))  # fmt: skip
 
@@ -124,20 +124,20 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("connected", "C", "connector", "go to the related connector or group", HelpGroup.MOVING,
-                words=("related",), leads=related_location, where=CommandLocation("connectors", "Select a sink "
+                aliases=("related",), destination=related_location, where=CommandLocation("connectors", "Select a sink "
                 "connector")),
         replace(_connector_command("restart-connector", "restart a failed connector or its tasks"),
-                keys="A", words=("restart-connector", "restart"), helps=True, skips_plan=True),
+                keys="A", aliases=("restart-connector", "restart"), is_remedy=True, skips_plan=True),
         replace(_connector_command("pause-connector", "pause the selected connector"), skips_plan=True),
         replace(_connector_command("resume-connector", "resume the selected connector"), skips_plan=True),
         _connector_command("stop-connector", "stop the connector and shut down its tasks"),
-        _connector_command("edit-connector", "edit the connector's config", stands_for="edit-config",
+        _connector_command("edit-connector", "edit the connector's config", specializes="edit-config",
                            keywords="connector config, reconfigure connector"),
         _connector_command("create-connector", "create a connector", where=CommandLocation("connectors"),
                            keywords="deploy connector"),
-        _connector_command("delete-connector", "delete the selected connector", stands_for="delete"),
+        _connector_command("delete-connector", "delete the selected connector", specializes="delete"),
     ),
     _read_access,
     page=ScreenName.CONNECTOR,
-    at=_find_connector,
+    find_resource=_find_connector,
 )  # fmt: skip

@@ -71,7 +71,7 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("send-back", "K", "send back", "send dead letters back to the source topic", HelpGroup.CHANGING,
-                words=("send-back",), operation="send-back", opens="views.dead_letters.changes.send_back",
+                aliases=("send-back",), operation="send-back", opens="views.dead_letters.changes.send_back",
                 is_local=True, where=CommandLocation(SCREEN, "Open a dead-letter topic and select a cause"),
                 keywords="redrive, requeue, replay dlq, retry dlq, reprocess dead letters, retry failed records, "
                 "reprocess dlq, replay dead letters", accepts_marks=True),

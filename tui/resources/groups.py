@@ -40,7 +40,7 @@ class SelectedGroup(Resource):
         return f"{self.name}, at {self.record}" if self.record else self.name
 
 
-GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(thing=SelectedGroup(name)))
+GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(resource=SelectedGroup(name)))
 
 
 def _diagnosis_location(view: SelectionSource) -> Location | None:
@@ -111,27 +111,27 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("why-here", "W", "diagnose lag", "find out why the group is lagging", HelpGroup.MOVING,
-                words=("diagnose",), leads=_diagnosis_location, helps=True, is_local=True, in_replay=False,
+                aliases=("diagnose",), destination=_diagnosis_location, is_remedy=True, is_local=True, in_replay=False,
                 where=_SELECT,
                 keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause, "
                 "lag growing, lag increasing, falling behind, not consuming, hot key"),
         Command("reset-offsets", "R", "reset offsets", "reset the group's offsets", HelpGroup.CHANGING,
-                words=("reset-offsets", "reset"), argument=GROUP, operation="reset-offsets",
+                aliases=("reset-offsets", "reset"), argument=GROUP, operation="reset-offsets",
                 opens="views.groups.changes.prompt_reset_offsets", is_local=True, where=_SELECT,
                 keywords="set offsets, reset consumer group, rewind, skip record, shift offsets, fast forward, "
                 "reprocess, reconsume, to earliest, to latest, to datetime, import offsets, reset to timestamp, "
                 "change offsets, seek consumer group, skip poison pill, skip bad record, skip backlog, replay topic, "
                 "restore offsets", accepts_marks=True),
         Command("delete-group", "", "delete group", "delete the group and its offsets", HelpGroup.CHANGING,
-                words=("delete-group",), argument=GROUP, operation="delete-group", stands_for="delete",
+                aliases=("delete-group",), argument=GROUP, operation="delete-group", specializes="delete",
                 is_local=True, where=_SELECT, keywords="delete consumer group",
                 accepts_marks=True,
                 opens="views.groups.changes.prompt_delete_groups"),
         Command("delete-offsets", "D", "delete offsets", "delete the group's offsets for one topic", HelpGroup.CHANGING,
-                words=("delete-offsets",), operation="delete-group-offsets", is_local=True, needs_selection=True,
+                aliases=("delete-offsets",), operation="delete-group-offsets", is_local=True, needs_selection=True,
                 where=CommandLocation("groups", "Open a consumer group and select a topic"), keywords="unsubscribe"),
     ),
     _read_access,
     page=ScreenName.GROUP,
-    at=_group_resource,
+    find_resource=_group_resource,
 )  # fmt: skip

@@ -64,8 +64,8 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("set-log-level", "", "set log level", "change the selected logger's level", HelpGroup.CHANGING,
-                words=("set-log-level",), operation="set-log-level", opens="views.log_levels.changes.set_level",
-                stands_for="edit-config", is_local=True, needs_selection=True, accepts_marks=True,
+                aliases=("set-log-level",), operation="set-log-level", opens="views.log_levels.changes.set_level",
+                specializes="edit-config", is_local=True, needs_selection=True, accepts_marks=True,
                 where=CommandLocation("brokers", "Open a broker's log levels")),
     ),
     _read_access,

@@ -64,17 +64,17 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("schema-here", "v", "schema", "show the schema of the record or topic", HelpGroup.MOVING,
-                words=("show-schema",), leads=_selected_schema_location, is_local=True, in_replay=False,
+                aliases=("show-schema",), destination=_selected_schema_location, is_local=True, in_replay=False,
                 where=CommandLocation("tail", "Select a record that has a schema")),
         Command("set-compatibility", "", "set compatibility", "set the subject's compatibility level",
-                HelpGroup.CHANGING, words=("compatibility",), operation="set-compatibility",
-                opens="views.schemas.changes.set_compatibility", stands_for="edit-config", is_local=True,
+                HelpGroup.CHANGING, aliases=("compatibility",), operation="set-compatibility",
+                opens="views.schemas.changes.set_compatibility", specializes="edit-config", is_local=True,
                 where=_SELECT,
                 keywords="compatibility level, schema compatibility, backward, forward, transitive, "
                 "compatibility mode", accepts_marks=True),
         Command("delete-schema", "", "delete schema", "delete the subject or one of its versions", HelpGroup.CHANGING,
-                words=("delete-schema",), operation="delete-schema", opens="views.schemas.changes.delete_schema",
-                stands_for="delete", is_local=True, where=_SELECT, keywords="delete subject", accepts_marks=True),
+                aliases=("delete-schema",), operation="delete-schema", opens="views.schemas.changes.delete_schema",
+                specializes="delete", is_local=True, where=_SELECT, keywords="delete subject", accepts_marks=True),
     ),
     _read_access,
 )  # fmt: skip

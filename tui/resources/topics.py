@@ -86,8 +86,8 @@ def _sort_command(name: str, help_text: str, *, keywords: str, word: str = "") -
     """Create a command that opens the topic list in the named order."""
     location = Location(ScreenName.TOPICS, aspect=name)
     words = (word, name) if word else (name,)
-    return Command(name, "", words[0], help_text, HelpGroup.SCREENS, words=words, keywords=keywords,
-                   leads=lambda _: location, starts_over=True)  # fmt: skip
+    return Command(name, "", words[0], help_text, HelpGroup.SCREENS, aliases=words, keywords=keywords,
+                   destination=lambda _: location, starts_over=True)  # fmt: skip
 
 
 TOPIC: Final = Argument("TOPIC", "a topic name", about=_topic_selection, names=complete_topic_name)
@@ -158,44 +158,45 @@ RESOURCE_TYPE: Final = ResourceType(
         _sort_command("stopped", "list topics whose traffic just stopped", keywords="no traffic, silent topics"),
         _sort_command("began", "list topics whose traffic just started", word="started", keywords="new traffic"),
         Command("describe", "d", "configs", "show the configs of the topic or broker", HelpGroup.MOVING,
-                words=("describe",), is_local=True, where=_SELECT,
+                aliases=("describe",), is_local=True, where=_SELECT,
                 keywords="config, configuration, settings, properties, overrides, topic config, broker config, "
                 "retention, describe configs"),
         Command("hot-keys", "", "hot keys", "sample the topic's most frequent keys and record sizes",
-                HelpGroup.MOVING, words=("hot-keys",), leads=_keys_location, needs_topic=True, in_replay=False,
+                HelpGroup.MOVING, aliases=("hot-keys",), destination=_keys_location, needs_topic=True, in_replay=False,
                 where=_SELECT,
                 keywords="top keys, key distribution, skew, skewed partitions, uneven partitions, cardinality, "
                 "distinct keys, null keys, count tombstones, record size, message size, batch size"),
         Command("internal", "i", "internal", "show or hide internal topics", HelpGroup.SHOWING,
-                words=("internal",), is_local=True, where=CommandLocation("topics"),
+                aliases=("internal",), is_local=True, where=CommandLocation("topics"),
                 keywords="system topics, hidden topics, __consumer_offsets"),
         Command("shorter", "left_square_bracket", "zoom in", "show a shorter time range", HelpGroup.SHOWING,
-                shown="[", words=("zoom-in",), is_local=True, where=CommandLocation("chart")),
+                shown="[", aliases=("zoom-in",), is_local=True, where=CommandLocation("chart")),
         Command("longer", "right_square_bracket", "zoom out", "show a longer time range", HelpGroup.SHOWING,
-                shown="]", words=("zoom-out",), is_local=True, where=CommandLocation("chart")),
-        Command("create", "n", "new", "create a topic", HelpGroup.CHANGING, words=("create",),
+                shown="]", aliases=("zoom-out",), is_local=True, where=CommandLocation("chart")),
+        Command("create", "n", "new", "create a topic", HelpGroup.CHANGING, aliases=("create",),
                 argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create",
                 keywords="create topic, new topic, create compacted topic"),
         Command("create-like", "N", "clone", "create a topic with the same configs", HelpGroup.CHANGING,
-                words=("clone",), operation="create-topic", opens="views.topics.changes.create_like", is_local=True,
+                aliases=("clone",), operation="create-topic", opens="views.topics.changes.create_like", is_local=True,
                 needs_topic=True, needs_selection=True, where=_SELECT,
                 keywords="clone topic, duplicate topic, copy topic"),
         Command("delete", "ctrl+d", "delete", "delete the selected topic or other item", HelpGroup.CHANGING,
-                shown="^d", words=("delete",), argument=TOPIC, operation="delete-topic",
+                shown="^d", aliases=("delete",), argument=TOPIC, operation="delete-topic",
                 opens="views.topics.changes.delete", is_local=True, where=_SELECT, keywords="delete topic"),
         Command("produce", "P", "produce", "produce a record to the topic", HelpGroup.CHANGING,
-                words=("produce",), argument=TOPIC, operation="produce", opens="views.topics.changes.produce",
+                aliases=("produce",), argument=TOPIC, operation="produce", opens="views.topics.changes.produce",
                 needs_topic=True, where=_SELECT,
                 keywords="publish, send record, write record, test record, console producer, send tombstone, "
                 "produce with headers, produce with key, produce to partition, produce avro, produce json, "
                 "produce tombstone, null value"),
         Command("add-partitions", "plus", "add partitions", "add partitions (changes where keys go)",
-                HelpGroup.CHANGING, shown="+", words=("add-partitions",), argument=TOPIC, operation="add-partitions",
+                HelpGroup.CHANGING, shown="+", aliases=("add-partitions",), argument=TOPIC, operation="add-partitions",
                 is_local=True, is_for_one=True, where=_SELECT,
                 keywords="increase partitions, more partitions, change partition count, repartition, scale topic, "
                 "increase partition count, expand topic"),
         Command("edit-config", "e", "edit", "change a topic or broker config", HelpGroup.CHANGING,
-                words=("edit-config", "config"), argument=TOPIC, operation="alter-config", accepts_marked_configs=True,
+                aliases=("edit-config", "config"), argument=TOPIC, operation="alter-config",
+                accepts_marked_configs=True,
                 opens="views.topics.changes.edit_config", is_local=True, where=_SELECT,
                 keywords="alter config, set config, settings, retention, set retention, retention.ms, retention.bytes, "
                 "ttl, cleanup.policy, compaction, compression, min.insync.replicas, min isr, max.message.bytes, "
@@ -203,12 +204,12 @@ RESOURCE_TYPE: Final = ResourceType(
                 "decrease retention, retention period, enable compaction, max record size, record too large, "
                 "remove override, reset config", accepts_marks=True),
         Command("delete-records", "", "delete records", "delete records before an offset or a time",
-                HelpGroup.CHANGING, words=("delete-records",), argument=TOPIC, operation="delete-records",
+                HelpGroup.CHANGING, aliases=("delete-records",), argument=TOPIC, operation="delete-records",
                 is_local=True, is_for_one=True, where=_SELECT,
                 keywords="purge, purge topic, truncate, truncate topic, empty topic, clear topic, trim, free space, "
                 "delete old records, wipe topic"),
         Command("recreate", "", "recreate topic", "recreate a deleted topic, without its data", HelpGroup.CHANGING,
-                words=("recreate",), argument=NEW_TOPIC, operation="create-topic",
+                aliases=("recreate",), argument=NEW_TOPIC, operation="create-topic",
                 opens="views.topics.changes.recreate", keywords="undelete, restore topic, undo delete"),
     ),
     _read_access,

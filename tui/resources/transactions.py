@@ -72,7 +72,7 @@ def _read_access() -> tuple[DataAccess, ...]:
 
 
 _ID: Final = Argument(
-    "TRANSACTIONAL_ID", "a transactional ID", about=lambda name: Selection(thing=SelectedTransaction(name))
+    "TRANSACTIONAL_ID", "a transactional ID", about=lambda name: Selection(resource=SelectedTransaction(name))
 )
 
 RESOURCE_TYPE: Final = ResourceType(
@@ -85,16 +85,16 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("abort-transaction", "H", "abort transaction", "abort the hanging transaction", HelpGroup.CHANGING,
-                words=("abort-transaction",), operation="abort-transaction", helps=True, is_local=True,
+                aliases=("abort-transaction",), operation="abort-transaction", is_remedy=True, is_local=True,
                 needs_selection=True,
                 where=CommandLocation("transactions", "Select a hanging transaction"),
                 keywords="abort txn, abort marker"),
         Command("fence-producer", "ctrl+k", "fence producer", "abort a live transaction and fence its producer",
-                HelpGroup.CHANGING, shown="^k", words=("fence-producer",), argument=_ID, operation="fence-producer",
+                HelpGroup.CHANGING, shown="^k", aliases=("fence-producer",), argument=_ID, operation="fence-producer",
                 is_local=True, where=CommandLocation("transactions", "Select a live transaction"),
                 keywords="terminate transaction, zombie producer"),
     ),
     _read_access,
     page=ScreenName.TRANSACTIONS,
-    at=_hanging_transaction,
+    find_resource=_hanging_transaction,
 )  # fmt: skip

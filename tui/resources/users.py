@@ -32,7 +32,7 @@ class SelectedUser(Resource):
         return self.name
 
 
-USER: Final = Argument("USER", "a user name", about=lambda name: Selection(thing=SelectedUser(name)))
+USER: Final = Argument("USER", "a user name", about=lambda name: Selection(resource=SelectedUser(name)))
 
 
 def _read_access() -> tuple[DataAccess, ...]:
@@ -57,13 +57,13 @@ RESOURCE_TYPE: Final = ResourceType(
     ),
     (
         Command("add-user", "", "add user", "create a SCRAM user", HelpGroup.CHANGING,
-                words=("add-user",), operation="set-user", stands_for="add-rule", makes_new=True, is_local=True,
+                aliases=("add-user",), operation="set-user", specializes="add-rule", makes_new=True, is_local=True,
                 where=CommandLocation("users")),
         Command("set-password", "", "set password", "change the SCRAM user's password", HelpGroup.CHANGING,
-                words=("set-password",), argument=USER, operation="set-user", stands_for="edit-config",
+                aliases=("set-password",), argument=USER, operation="set-user", specializes="edit-config",
                 is_local=True, where=_SELECT, keywords="reset password, rotate password, rotate credentials"),
         Command("delete-user", "", "delete user", "delete the selected SCRAM user", HelpGroup.CHANGING,
-                words=("delete-user",), argument=USER, operation="delete-user", stands_for="delete",
+                aliases=("delete-user",), argument=USER, operation="delete-user", specializes="delete",
                 is_local=True, where=_SELECT, accepts_marks=True),
     ),
     _read_access,

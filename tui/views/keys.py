@@ -23,7 +23,7 @@ _COMMAND_ORDER: Final = (
 """The commands in order of usefulness. They follow the view's own priority keys."""
 _CREATE: Final = "create"
 _NON_TOPIC_DELETES: Final = frozenset(
-    name for name, command in BY_NAME.items() if command.stands_for == "delete"
+    name for name, command in BY_NAME.items() if command.specializes == "delete"
 )
 """The commands that delete something other than a topic.
 

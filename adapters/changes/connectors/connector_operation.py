@@ -91,7 +91,9 @@ class ConnectorOperation(Operation[C]):
         """Raise RequestError if the operation does not apply to the connector in its current state."""
 
     def confirmation(self, change: C) -> Confirmation:
-        return Confirmation.name(change.connector) if self.typed_again == CONFIRM_BY_NAME else NO_CONFIRMATION
+        return (
+            Confirmation.name(change.connector) if self.confirm_option == CONFIRM_BY_NAME else NO_CONFIRMATION
+        )
 
     def undo(self, change: C, target: ConnectionConfig) -> str:
         """Return the plan's text on how to undo the change."""

@@ -46,7 +46,7 @@ C = TypeVar("C", bound=ConnectorOffsetsChange)
 class ConnectorOffsetsOperation(ConnectorOperation[C]):
     """The base class for operations that change the offsets of a stopped connector."""
 
-    typed_again = CONFIRM_BY_NAME
+    confirm_option = CONFIRM_BY_NAME
 
     def check_state(self, found: Connector) -> None:
         """Raise RequestError unless the connector is stopped."""

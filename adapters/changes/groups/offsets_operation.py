@@ -111,6 +111,6 @@ class OffsetsOperation(Operation[O]):
         """Return the exception for a partition whose offset change was refused."""
         undone = f"{change.group} was not changed"
         reason = self.refusal_reason(key, result)
-        on_group, on_topic = self.uses[0].rights
+        on_group, on_topic = self.documented_changes[0].rights
         needs = f"{on_group.operation} on group {change.group} and {on_topic.operation} on topic {key[0]}"
         return refusal_error(result, undone, None if reason is None else f"{undone}: {reason}.", needs=needs)

@@ -97,7 +97,7 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
 
     name = "abort-transaction"
     change = AbortTransaction
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "abort a hanging transaction",
             "transaction abort",
@@ -118,7 +118,7 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
         Field("start_offset", "Start offset", "The transaction's first offset, from 'ktui transaction list'.",
               option="--start-offset", metavar="OFFSET", read=parse_whole_number, is_needed=True, is_here=True),
     )  # fmt: skip
-    typed_again = ("TOPIC", "Confirm without a prompt by repeating the topic name.")
+    confirm_option = ("TOPIC", "Confirm without a prompt by repeating the topic name.")
     done = "changed"
     spares_internal = False
 

@@ -66,7 +66,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
     name = "add-partitions"
     change = AddPartitions
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "add partitions", "topic alter", PermissionTemplate(AclOperation.ALTER, SubjectKind.TOPIC)
         ),
@@ -81,7 +81,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
               hint="brokers per new partition, e.g. 1:2,2:3; empty: automatic"),
         OVERRIDE,
     )  # fmt: skip
-    can_be_tried = True
+    supports_validation = True
     done = "changed"
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:

@@ -83,7 +83,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
     name = "alter-config"
     change = AlterConfig
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "change topic configs",
             "config set, config delete",
@@ -114,7 +114,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
     def required_permissions(self, change: AlterConfig) -> tuple[PermissionRequirement, ...]:
         """Return the AlterConfigs permission required on the topic, or on the cluster for broker configs."""
-        topic_use, broker_use = self.uses
+        topic_use, broker_use = self.documented_changes
         use = topic_use if change.owner.kind is ConfigResourceType.TOPIC else broker_use
         return use.rights[0].requirements_for((change.owner.name,))
 

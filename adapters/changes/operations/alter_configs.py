@@ -71,7 +71,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
 
     name = "alter-configs"
     change = AlterConfigs
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "change configs of several topics",
             "config set, config delete",
@@ -81,7 +81,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     )
     done = "changed"
     fields = SETTING_FIELDS
-    can_be_tried = True
+    supports_validation = True
 
     def build_change(self, values: Values) -> AlterConfig | AlterConfigs:  # type: ignore[override]
         """Build the change from field values. A single topic or broker gives an `AlterConfig`."""

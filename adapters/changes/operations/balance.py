@@ -73,7 +73,7 @@ class BalanceDisksOperation(BalanceOperation[BalanceDisks]):
 
     name = "balance-disks"
     change = BalanceDisks
-    uses = (DocumentedChange("balance disks", "partition balance", *BALANCE_PERMISSIONS),)
+    documented_changes = (DocumentedChange("balance disks", "partition balance", *BALANCE_PERMISSIONS),)
     done = "balanced"
     reads_snapshot = True
     fields = (*GOAL_FIELDS, *PACE_FIELDS)

@@ -40,7 +40,9 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
 
     name = "cancel-balance"
     change = CancelBalance
-    uses = (DocumentedChange("cancel a balance", "partition balance --cancel", *BALANCE_PERMISSIONS),)
+    documented_changes = (
+        DocumentedChange("cancel a balance", "partition balance --cancel", *BALANCE_PERMISSIONS),
+    )
     done = "changed"
 
     def topics(self, change: CancelBalance) -> Collection[str]:

@@ -64,7 +64,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
 
     name = "cancel-reassignment"
     change = CancelReassignment
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "cancel reassignments",
             "partition cancel",

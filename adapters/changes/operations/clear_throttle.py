@@ -57,7 +57,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
 
     name = "clear-throttle"
     change = ClearThrottle
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "remove a throttle",
             "partition reassignments --clear-throttle",

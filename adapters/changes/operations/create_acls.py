@@ -44,7 +44,7 @@ class CreateAclsOperation(AclChangeOperation[CreateAcls]):
 
     name = "create-acls"
     change = CreateAcls
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "create ACLs", "acl create", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
         ),

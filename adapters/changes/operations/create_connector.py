@@ -42,7 +42,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
 
     name = "create-connector"
     change = CreateConnector
-    uses = (DocumentedChange("create a connector", "connector create"),)
+    documented_changes = (DocumentedChange("create a connector", "connector create"),)
     done = "created"
     verb = "create"
     request = ("POST", "")

@@ -56,7 +56,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
 
     name = "create-topic"
     change = CreateTopic
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "create a topic",
             "topic create",
@@ -66,7 +66,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
     done = "created"
     reads_snapshot = True
     fields = CREATE_FIELDS
-    can_be_tried = True
+    supports_validation = True
 
     def build_change(self, values: Values) -> CreateTopic:
         return topic_from_values(values)

@@ -37,12 +37,12 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
 
     name = "delete-acls"
     change = DeleteAcls
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "delete ACLs", "acl delete", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
         ),
     )
-    typed_again = (
+    confirm_option = (
         "PRINCIPAL",
         "Confirm without a prompt by repeating the principal, or 'delete N ACLs' for several principals.",
     )

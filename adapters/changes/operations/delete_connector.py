@@ -22,10 +22,10 @@ class DeleteConnectorOperation(ConnectorOperation[DeleteConnector]):
 
     name = "delete-connector"
     change = DeleteConnector
-    uses = (DocumentedChange("delete a connector", "connector delete"),)
+    documented_changes = (DocumentedChange("delete a connector", "connector delete"),)
     done = "deleted"
     verb = "delete"
-    typed_again = CONFIRM_BY_NAME
+    confirm_option = CONFIRM_BY_NAME
     request = ("DELETE", "")
     no_undo = (
         "not possible. The configuration is deleted, but the offsets are kept: a new connector with the same "

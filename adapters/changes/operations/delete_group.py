@@ -56,7 +56,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
 
     name = "delete-group"
     change = DeleteGroup
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "delete a consumer group",
             "group delete",
@@ -64,7 +64,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         ),
     )
     fields = (Field("group", "Group", metavar="GROUP", is_needed=True, is_here=True),)
-    typed_again = ("NAME", "Confirm without a prompt by repeating the group name.")
+    confirm_option = ("NAME", "Confirm without a prompt by repeating the group name.")
     done = "deleted"
 
     def subject(self, change: DeleteGroup) -> ChangeSubject:

@@ -48,7 +48,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     name = "delete-group-offsets"
     change = DeleteGroupOffsets
     api = ApiKey.OFFSET_DELETE
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "delete group offsets",
             "group delete-offsets",
@@ -63,7 +63,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             is_many=True, is_needed=True, is_here=True,
         ),
     )  # fmt: skip
-    typed_again = ("NAME", "Confirm without a prompt by repeating the group name.")
+    confirm_option = ("NAME", "Confirm without a prompt by repeating the group name.")
     did = "deleted"
 
     def check(self, change: DeleteGroupOffsets) -> None:

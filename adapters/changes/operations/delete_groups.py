@@ -54,7 +54,7 @@ class DeleteGroupsOperation(Operation[DeleteGroups]):
 
     name = "delete-groups"
     change = DeleteGroups
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "delete several consumer groups",
             "group delete",

@@ -47,7 +47,7 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
 
     name = "delete-quota"
     change = DeleteQuota
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "delete a quota",
             "quota delete",
@@ -66,7 +66,7 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
             is_many=True,
         ),
     )
-    typed_again = (
+    confirm_option = (
         "NAME",
         "Confirm without a prompt by repeating the name, or 'default' for a default quota.",
     )

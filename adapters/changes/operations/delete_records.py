@@ -86,7 +86,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     name = "delete-records"
     change = DeleteRecords
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "delete records",
             "topic delete-records",
@@ -110,7 +110,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
               read=parse_whole_number, is_many=True, hint="e.g. 0,3; empty: all partitions"),
         OVERRIDE,
     )  # fmt: skip
-    typed_again = ("NAME", "Confirm without a prompt by repeating the topic name.")
+    confirm_option = ("NAME", "Confirm without a prompt by repeating the topic name.")
     done = "changed"
 
     def build_change(self, values: Values) -> DeleteRecords:

@@ -109,7 +109,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
 
     name = "delete-schema"
     change = DeleteSchema
-    uses = (DocumentedChange("delete schemas", "schema delete"),)
+    documented_changes = (DocumentedChange("delete schemas", "schema delete"),)
     done = "deleted"
     fields = (
         Field("subject", "Subject", metavar="SUBJECT", is_needed=True, is_here=True),
@@ -118,7 +118,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
               "Also delete the schema ID. Records written with it can no longer be decoded.", option="--permanent",
               is_flag=True, hint="yes: records that use the schema can no longer be decoded"),
     )  # fmt: skip
-    typed_again = ("SUBJECT", "Confirm without a prompt by repeating the subject name.")
+    confirm_option = ("SUBJECT", "Confirm without a prompt by repeating the subject name.")
 
     def check(self, change: DeleteSchema) -> None:
         """Raise ConfigError if the version is 0."""

@@ -52,7 +52,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     name = "delete-topic"
     change = DeleteTopic
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "delete a topic",
             "topic delete",

@@ -51,7 +51,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
 
     name = "delete-topics"
     change = DeleteTopics
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "delete several topics",
             "topic delete",

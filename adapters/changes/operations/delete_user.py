@@ -40,7 +40,7 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
 
     name = "delete-user"
     change = DeleteUser
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "delete a SCRAM user", "user delete", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
         ),
@@ -51,7 +51,7 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
               "Delete only the credentials for this mechanism.  [default: all]", option="--mechanism",
               metavar="SCRAM-SHA-256|SCRAM-SHA-512", read=parse_mechanism, is_many=True, hint="empty: all"),
     )  # fmt: skip
-    typed_again = ("NAME", "Confirm without a prompt by repeating the user name.")
+    confirm_option = ("NAME", "Confirm without a prompt by repeating the user name.")
     done = "deleted"
     unknown = "It is unknown whether {} was deleted."
 

@@ -58,7 +58,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
 
     name = "edit-connector"
     change = EditConnector
-    uses = (DocumentedChange("change connector configs", "connector edit"),)
+    documented_changes = (DocumentedChange("change connector configs", "connector edit"),)
     done = "changed"
     verb = "edit"
     request = ("PUT", "/config")

@@ -49,7 +49,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
 
     name = "elect-leaders"
     change = ElectLeaders
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "elect preferred leaders",
             "partition elect",

@@ -66,7 +66,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
 
     name = "elect-unclean"
     change = ElectUnclean
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "run an unclean leader election",
             "partition elect --unclean",
@@ -75,7 +75,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
         ),
     )
     fields = (Field("topic", "Topic", "A topic with offline partitions.", metavar="TOPIC", is_needed=True),)
-    typed_again = ("TOPIC", "Confirm an unclean election without a prompt by repeating the topic name.")
+    confirm_option = ("TOPIC", "Confirm an unclean election without a prompt by repeating the topic name.")
     action = "Elect"
     done = "changed"
     spares_internal = False

@@ -75,7 +75,7 @@ class FenceProducerOperation(Operation[FenceProducer]):
 
     name = "fence-producer"
     change = FenceProducer
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "fence a transactional producer",
             "transaction fence",
@@ -87,7 +87,7 @@ class FenceProducerOperation(Operation[FenceProducer]):
             "transactional_id", "Transactional ID", metavar="TRANSACTIONAL_ID", is_needed=True, is_here=True
         ),
     )
-    typed_again = ("TRANSACTIONAL_ID", "Confirm without a prompt by repeating the transactional ID.")
+    confirm_option = ("TRANSACTIONAL_ID", "Confirm without a prompt by repeating the transactional ID.")
     done = "fenced"
 
     def check(self, change: FenceProducer) -> None:

@@ -70,7 +70,7 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
 
     name = "finalize-upgrade"
     change = FinalizeUpgrade
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "finalize an upgrade (KRaft)",
             "upgrade finalize",
@@ -88,7 +88,7 @@ class FinalizeUpgradeOperation(Operation[FinalizeUpgrade]):
             is_needed=True,
         ),
     )
-    typed_again = ("VERSION", "Confirm without a prompt by repeating the release version.")
+    confirm_option = ("VERSION", "Confirm without a prompt by repeating the release version.")
     done = "finalized"
     reads_snapshot = True
 

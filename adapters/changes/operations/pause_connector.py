@@ -18,7 +18,7 @@ class PauseConnectorOperation(ConnectorOperation[PauseConnector]):
 
     name = "pause-connector"
     change = PauseConnector
-    uses = (DocumentedChange("pause a connector", "connector pause"),)
+    documented_changes = (DocumentedChange("pause a connector", "connector pause"),)
     done = "paused"
     verb = "pause"
     request = ("PUT", "/pause")

@@ -183,7 +183,7 @@ class ProduceOperation(Operation[Produce]):
 
     name = "produce"
     change = Produce
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "produce records", "produce", PermissionTemplate(AclOperation.WRITE, SubjectKind.TOPIC)
         ),

@@ -136,7 +136,7 @@ class ReassignOperation(Operation[Reassign]):
 
     name = "reassign"
     change = Reassign
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "reassign partitions",
             "partition reassign",

@@ -67,7 +67,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
 
     name = "register-schema"
     change = RegisterSchema
-    uses = (DocumentedChange("register a schema", "schema register"),)
+    documented_changes = (DocumentedChange("register a schema", "schema register"),)
     done = "registered"
     fields = (
         Field("subject", "Subject", metavar="SUBJECT", is_needed=True),

@@ -23,7 +23,7 @@ class ResetConnectorOffsetsOperation(ConnectorOffsetsOperation[ResetConnectorOff
 
     name = "reset-connector-offsets"
     change = ResetConnectorOffsets
-    uses = (DocumentedChange("reset a stopped connector's offsets", "connector reset-offsets"),)
+    documented_changes = (DocumentedChange("reset a stopped connector's offsets", "connector reset-offsets"),)
     done = "reset"
     verb = "reset-offsets"
     request = ("DELETE", "/offsets")

@@ -75,7 +75,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     name = "reset-offsets"
     change = ResetOffsets
     api = ApiKey.OFFSET_COMMIT
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "reset offsets",
             "group reset",

@@ -26,7 +26,9 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
 
     name = "restart-connector"
     change = RestartConnector
-    uses = (DocumentedChange("restart a failed connector or its failed tasks", "connector restart"),)
+    documented_changes = (
+        DocumentedChange("restart a failed connector or its failed tasks", "connector restart"),
+    )
     done = "restarted"
     fails = "failed again"
     verb = "restart"

@@ -58,7 +58,9 @@ class ResumeBalanceOperation(BalanceOperation[ResumeBalance]):
 
     name = "resume-balance"
     change = ResumeBalance
-    uses = (DocumentedChange("resume a balance", "partition balance --resume", *BALANCE_PERMISSIONS),)
+    documented_changes = (
+        DocumentedChange("resume a balance", "partition balance --resume", *BALANCE_PERMISSIONS),
+    )
     done = "balanced"
     fields = tuple(
         replace(one, hint="bytes/s per broker; empty: unchanged") if one.name == "throttle" else one

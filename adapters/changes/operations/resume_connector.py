@@ -26,7 +26,7 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
 
     name = "resume-connector"
     change = ResumeConnector
-    uses = (DocumentedChange("resume a connector", "connector resume"),)
+    documented_changes = (DocumentedChange("resume a connector", "connector resume"),)
     done = "resumed"
     verb = "resume"
     request = ("PUT", "/resume")

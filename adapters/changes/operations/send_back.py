@@ -85,7 +85,7 @@ class SendBackOperation(Operation[SendBack]):
 
     name = "send-back"
     change = SendBack
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "send dead letters back",
             "dlq send-back",

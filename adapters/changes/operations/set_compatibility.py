@@ -54,7 +54,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
 
     name = "set-compatibility"
     change = SetCompatibility
-    uses = (DocumentedChange("set the compatibility level", "schema compatibility"),)
+    documented_changes = (DocumentedChange("set the compatibility level", "schema compatibility"),)
     done = "changed"
     fields = (
         Field("subject", "Subject", metavar="[SUBJECT]", is_here=True),
@@ -65,7 +65,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
               f"or to {INHERITED} to use the global level.", option="--set",
               metavar="LEVEL", choices=(*COMPATIBILITY_LEVELS, INHERITED), hint=f"{INHERITED}: use the global level"),
     )  # fmt: skip
-    typed_again = (
+    confirm_option = (
         "TEXT",
         f"Confirm a change to the global level without a prompt by passing '{ALL_SUBJECTS}'.",
     )

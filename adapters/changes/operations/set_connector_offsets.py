@@ -29,7 +29,7 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
 
     name = "set-connector-offsets"
     change = SetConnectorOffsets
-    uses = (DocumentedChange("set a stopped connector's offsets", "connector set-offsets"),)
+    documented_changes = (DocumentedChange("set a stopped connector's offsets", "connector set-offsets"),)
     done = "set to these offsets"
     verb = "set-offsets"
     request = ("PATCH", "/offsets")

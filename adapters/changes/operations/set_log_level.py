@@ -86,7 +86,7 @@ class SetLogLevelOperation(Operation[SetLogLevel]):
 
     name = "set-log-level"
     change = SetLogLevel
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "set a log level",
             "broker log-level",

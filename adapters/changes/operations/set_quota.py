@@ -53,7 +53,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
 
     name = "set-quota"
     change = SetQuota
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "set quotas", "quota set", PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER)
         ),

@@ -67,7 +67,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
 
     name = "set-user"
     change = SetUser
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "set SCRAM credentials", "user set", PermissionTemplate(AclOperation.ALTER, SubjectKind.CLUSTER)
         ),

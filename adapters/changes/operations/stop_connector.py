@@ -22,10 +22,10 @@ class StopConnectorOperation(ConnectorOperation[StopConnector]):
 
     name = "stop-connector"
     change = StopConnector
-    uses = (DocumentedChange("stop a connector", "connector stop"),)
+    documented_changes = (DocumentedChange("stop a connector", "connector stop"),)
     done = "stopped"
     verb = "stop"
-    typed_again = CONFIRM_BY_NAME
+    confirm_option = CONFIRM_BY_NAME
     request = ("PUT", "/stop")
     undone_by = "resume"
 

@@ -48,7 +48,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
 
     name = "unregister-broker"
     change = UnregisterBroker
-    uses = (
+    documented_changes = (
         DocumentedChange(
             "unregister a broker (KRaft)",
             "broker unregister",
@@ -56,7 +56,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         ),
     )
     fields = (Field("broker", "Broker", metavar="ID", read=parse_whole_number, is_needed=True, is_here=True),)
-    typed_again = ("ID", "Confirm without a prompt by repeating the broker ID.")
+    confirm_option = ("ID", "Confirm without a prompt by repeating the broker ID.")
     done = "unregistered"
     reads_snapshot = True
 

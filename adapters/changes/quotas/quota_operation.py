@@ -55,7 +55,7 @@ Q = TypeVar("Q", bound=QuotaChange)
 class QuotaOperation(Operation[Q]):
     """The base class for operations that send AlterClientQuotas and read the quotas back to verify."""
 
-    can_be_tried = True
+    supports_validation = True
     did: ClassVar[str]
     """The past-tense verb that starts the success message, such as `Set`."""
 

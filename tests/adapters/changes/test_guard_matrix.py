@@ -36,7 +36,9 @@ TOUCHING_TOPICS = pytest.mark.parametrize(
     ids=lambda operation: operation.name,
 )
 WITH_RIGHTS = pytest.mark.parametrize(
-    "operation", [o for o in OPERATIONS if o.uses[0].rights], ids=lambda operation: operation.name
+    "operation",
+    [o for o in OPERATIONS if o.documented_changes[0].rights],
+    ids=lambda operation: operation.name,
 )
 WITHOUT_RIGHTS = (SubjectKind.CONNECTOR, SubjectKind.SCHEMA)
 """What Kafka's access rules know nothing of."""

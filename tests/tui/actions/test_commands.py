@@ -11,7 +11,7 @@ def test_every_name_key_and_word_stands_for_one_command() -> None:
     assert len(BY_NAME) == len(COMMANDS)
     keys = Counter(key for command in COMMANDS for key in command.keys.split(",") if key)
     assert [key for key, times in keys.items() if times > 1] == []
-    words = Counter(word for command in COMMANDS for word in command.words)
+    words = Counter(word for command in COMMANDS for word in command.aliases)
     assert [word for word, times in words.items() if times > 1] == []
     assert BY_WORD["q"] is BY_NAME["quit"]
 

@@ -62,7 +62,7 @@ def test_every_command_that_talks_to_a_cluster_is_named() -> None:
 
 @pytest.mark.parametrize("name", OPERATIONS_BY_NAME)
 def test_a_change_needs_no_more_than_the_manual_says(name: str) -> None:
-    told = {grant.text for use in OPERATIONS_BY_NAME[name].uses for grant in use.rights}
+    told = {grant.text for use in OPERATIONS_BY_NAME[name].documented_changes for grant in use.rights}
     for need in OPERATIONS_BY_NAME[name].required_permissions(EXAMPLES[name].change):
         enough = [f"{right.operation} on {right.kind.resource_type}" for right in need.any_of]
         assert ", or ".join(enough) in told

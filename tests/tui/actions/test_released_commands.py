@@ -49,8 +49,8 @@ def test_released_words_run_the_same_commands() -> None:
 def test_keys_accepts_released_names_and_command_words(tmp_path: Path) -> None:
     for name in NAMES.split():
         assert keymap_of(tmp_path, f'{name} = "f9"') == {name: "f9"}
-        assert keymap_of(tmp_path, f'{BY_NAME[name].words[0]} = "f9"') == {name: "f9"}
+        assert keymap_of(tmp_path, f'{BY_NAME[name].aliases[0]} = "f9"') == {name: "f9"}
 
 
 def test_every_command_has_a_word() -> None:
-    assert [command.name for command in COMMANDS if not command.words] == []
+    assert [command.name for command in COMMANDS if not command.aliases] == []

@@ -55,7 +55,7 @@ def test_a_natural_phrase_finds_its_command_first(query: str, name: str) -> None
 
 
 def test_every_command_word_finds_its_own_command_first() -> None:
-    first = {word: (search(word)[0].command.name, each.name) for each in COMMANDS for word in each.words}
+    first = {word: (search(word)[0].command.name, each.name) for each in COMMANDS for word in each.aliases}
     assert {word: names for word, names in first.items() if names[0] != names[1]} == {}
 
 

@@ -22,7 +22,7 @@ async def test_everything_that_is_offered_is_found() -> None:
         titles = [each.title for each in palette_entries(shown.app.dispatch)]
         offered = shown.app.dispatch.offered()
         for command in COMMANDS:
-            if command.name in offered and (command.keys or command.words):
+            if command.name in offered and (command.keys or command.aliases):
                 assert any(title.startswith(command.title) for title in titles), command.name
 
 

@@ -127,11 +127,11 @@ async def test_the_record_is_still_known_when_the_members_were_stopped_to_skip_i
         await ui.pass_time(3)
         await ui.until(lambda: "stopped at orders-1 @ 7: press R to skip it" in ui.text)
         chosen = ui.app.pages.view.current_selection()
-        assert (chosen.partitions, chosen.thing) == ({"orders": (1,)}, SelectedGroup("billing"))
-        assert chosen.thing.text.startswith("billing, at ")
+        assert (chosen.partitions, chosen.resource) == ({"orders": (1,)}, SelectedGroup("billing"))
+        assert chosen.resource.text.startswith("billing, at ")
         await ui.pass_time(3)
         await ui.until(lambda: "stopped at" not in ui.text)
-        assert ui.app.pages.view.current_selection().thing == SelectedGroup("billing")
+        assert ui.app.pages.view.current_selection().resource == SelectedGroup("billing")
 
 
 @pytest.mark.thorough

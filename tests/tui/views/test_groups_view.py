@@ -72,13 +72,13 @@ async def test_the_cursor_seeks_the_worst_group_until_a_key_is_pressed() -> None
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, replace(groups, revision=2, details={"billing": BILLING}))
-        assert ui.app.pages.view.current_selection().thing == SelectedGroup("billing")
+        assert ui.app.pages.view.current_selection().resource == SelectedGroup("billing")
         await give(ui, replace(groups, revision=3))
-        assert ui.app.pages.view.current_selection().thing == SelectedGroup("archiver")
+        assert ui.app.pages.view.current_selection().resource == SelectedGroup("archiver")
         later = {**groups.details, "billing": detail("billing", part(0, 900, 1_000, behind_s=99_999.0))}
         await give(ui, replace(groups, revision=4, details=later))
         await ui.pass_time(RESORT_S)
-        assert ui.app.pages.view.current_selection().thing == SelectedGroup("billing"), (
+        assert ui.app.pages.view.current_selection().resource == SelectedGroup("billing"), (
             "another one is the worst by now"
         )
     async with console(small()) as ui:
@@ -87,7 +87,7 @@ async def test_the_cursor_seeks_the_worst_group_until_a_key_is_pressed() -> None
         await ui.press("g")
         await give(ui, replace(groups, revision=3))
         assert "archiver" in ui.lines[4]
-        assert ui.app.pages.view.current_selection().thing == SelectedGroup("billing")
+        assert ui.app.pages.view.current_selection().resource == SelectedGroup("billing")
 
 
 @pytest.mark.thorough

@@ -136,7 +136,7 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
         assert (
             view.selection_for_command("delete")
             == view.current_selection()
-            == Selection(thing=SelectedBroker(1))
+            == Selection(resource=SelectedBroker(1))
         )
         assert f"{well.shares[1].leaders} leaders would move" in ui.text
 

@@ -42,10 +42,10 @@ async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() ->
         await ui.until(lambda: "payments 2 9.0G ━━" in " ".join(ui.text.split()))
         await ui.press("enter")
         assert first() == [("payments", "0", "9.0G"), ("orders", "0", "1.0G"), ("payments", "1", "0")]
-        assert ui.app.pages.view.current_selection() == Selection(thing=SelectedBroker(2, "payments"))
+        assert ui.app.pages.view.current_selection() == Selection(resource=SelectedBroker(2, "payments"))
         await ui.press("space")
         chosen = ui.app.pages.view.current_selection()
-        assert (chosen.partitions, chosen.thing) == ({"payments": (0,)}, SelectedBroker(2))
+        assert (chosen.partitions, chosen.resource) == ({"payments": (0,)}, SelectedBroker(2))
 
 
 async def test_a_row_that_changed_is_marked_for_a_moment() -> None:

@@ -140,4 +140,4 @@ async def test_a_problem_is_put_off_for_a_time() -> None:
 async def test_a_change_on_the_problem_of_a_broker_is_about_that_broker() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5")
-        assert ui.app.pages.view.current_selection().thing == SelectedBroker(2)
+        assert ui.app.pages.view.current_selection().resource == SelectedBroker(2)

@@ -156,10 +156,10 @@ def _option_flags(field: Field) -> tuple[str, ...]:
 
 def _safety_options(operation: Operation[Any]) -> Iterator[click.Parameter]:
     """Yield the `--confirm` and `--validate-only` options, if the operation supports them."""
-    metavar, text = operation.typed_again
+    metavar, text = operation.confirm_option
     if text:
         yield click.Option(["--confirm", CONFIRMED], metavar=metavar, help=text)
-    if operation.can_be_tried:
+    if operation.supports_validation:
         text = "Validate the change on the cluster without applying it."
         yield click.Option(["--validate-only", VALIDATE_ONLY], is_flag=True, help=text)
 

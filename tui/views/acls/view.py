@@ -58,4 +58,4 @@ class AclsView(AccessView[AclEntry]):
 
     def current_selection(self) -> Selection:
         """Return the ACL under the cursor as the selection."""
-        return Selection(thing=self.resource_for(self.table.cursor_key))
+        return Selection(resource=self.resource_for(self.table.cursor_key))

@@ -136,7 +136,7 @@ class BrokerSettingsView(TableView):
         """Return the broker, the config under the cursor and the marked configs."""
         key = self.table.cursor_key
         return Selection(
-            thing=SelectedBroker(self._broker),
+            resource=SelectedBroker(self._broker),
             setting=key if isinstance(key, str) else None,
             marked_configs=tuple(sorted(map(str, self.effective_marks))),
         )

@@ -184,7 +184,7 @@ class BrokersView(DetailedTableView):
 
     def current_selection(self) -> Selection:
         """Return the broker under the cursor as the selection."""
-        return Selection(thing=self.resource_for(self.table.cursor_key))
+        return Selection(resource=self.resource_for(self.table.cursor_key))
 
     def history_location(self) -> Location | None:
         """Return the location of the selected broker's events, or None if no broker is selected."""

@@ -250,11 +250,11 @@ class CausesView(DetailedTableView):
         """Return the group as the selection, with the topic, partition and stuck record of the current finding."""
         finding = self._stuck_before_stop or self._selected_finding
         if finding is None or finding.topic is None:
-            return Selection(thing=SelectedGroup(self._group))
+            return Selection(resource=SelectedGroup(self._group))
         partitions = {} if finding.partition is None else {finding.topic: (finding.partition,)}
         is_stuck = finding.cause is LagCause.STUCK_RECORD
         group = SelectedGroup(self._group, _describe_record(finding) if is_stuck else "")
-        return Selection((finding.topic,), partitions, thing=group)
+        return Selection((finding.topic,), partitions, resource=group)
 
     def history_location(self) -> Location | None:
         """Return the location of the group's history."""

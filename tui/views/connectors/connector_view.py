@@ -273,7 +273,7 @@ class ConnectorView(TabbedView):
         return (
             Selection()
             if connector is None
-            else Selection(thing=SelectedConnector(connector.name, connector.connect))
+            else Selection(resource=SelectedConnector(connector.name, connector.connect))
         )
 
     def current_topic(self) -> str | None:

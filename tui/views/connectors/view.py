@@ -179,7 +179,7 @@ class ConnectorListView(DetailedTableView):
 
     def current_selection(self) -> Selection:
         """Return the connector under the cursor as the selection."""
-        return Selection(thing=self.resource_for(self.table.cursor_key))
+        return Selection(resource=self.resource_for(self.table.cursor_key))
 
     def current_topic(self) -> str | None:
         """Return the selected connector's topic if it has exactly one, or else None."""

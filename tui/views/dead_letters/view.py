@@ -309,7 +309,9 @@ class DeadLettersView(DetailedTableView):
         cause, letter = self._selected_cause(), self._selected_letter()
         if cause is None or letter is None:
             return Selection()
-        return Selection(thing=self._dead_letters(cause, None if self._cause_id is None else letter.id[:2]))
+        return Selection(
+            resource=self._dead_letters(cause, None if self._cause_id is None else letter.id[:2])
+        )
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

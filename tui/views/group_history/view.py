@@ -209,7 +209,7 @@ class GroupHistoryView(TableScreen):
 
     def current_selection(self) -> Selection:
         """Return the group being shown as the selection."""
-        return Selection(thing=SelectedGroup(self._group))
+        return Selection(resource=SelectedGroup(self._group))
 
     def clipboard_text(self) -> str | None:
         """Return the selected row as tab-separated text, or the group's name if no row is selected."""

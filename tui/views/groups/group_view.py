@@ -173,7 +173,7 @@ class GroupView(TabbedView):
         marks = self.effective_marks
         partitions = group_by_topic(key for key in marks or {self.table.cursor_key} if isinstance(key, tuple))
         return Selection(
-            tuple(partitions), partitions, thing=SelectedGroup(self.subject), is_marked=bool(marks)
+            tuple(partitions), partitions, resource=SelectedGroup(self.subject), is_marked=bool(marks)
         )
 
     def run_command(self, name: str) -> None:

@@ -197,7 +197,7 @@ class GroupListView(DetailedTableView):
     def current_selection(self) -> Selection:
         """Return the group under the cursor as the selection."""
         key = self.table.cursor_key
-        return Selection(thing=SelectedGroup(key) if isinstance(key, str) else None)
+        return Selection(resource=SelectedGroup(key) if isinstance(key, str) else None)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -220,7 +220,7 @@ def _other_keys(
         c for c in COMMANDS if c.name in offered and (c.is_local or c.needs_topic or c.where or c.in_replay)
     ]
     # Where two commands share a key, the specific one says what the key does here.
-    replaced = {command.stands_for for command in own}
+    replaced = {command.specializes for command in own}
     for command in sorted(own, key=lambda command: bool(command.in_replay)):
         if command.name not in replaced and (key := how_to_run(command, keymap)) not in listed:
             yield key, command.help

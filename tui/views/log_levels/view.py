@@ -133,4 +133,4 @@ class LogLevelsView(TableView):
 
     def current_selection(self) -> Selection:
         """Return the logger under the cursor."""
-        return Selection(thing=self.resource_for(self.table.cursor_key), listed=SelectedLogger.kind)
+        return Selection(resource=self.resource_for(self.table.cursor_key), listed=SelectedLogger.kind)

@@ -301,7 +301,7 @@ class MayStopView(DetailedTableView):
     def selection_for_command(self, command: str) -> Selection:
         """Return the broker awaiting election for `elect`, the unreplicated topics for `move`, or the selection."""
         if command == "elect" and self._broker_awaiting_election is not None:
-            return Selection(thing=SelectedBroker(self._broker_awaiting_election))
+            return Selection(resource=SelectedBroker(self._broker_awaiting_election))
         return (
             Selection(topics=self._unreplicated_topics)
             if command == "move" and self._unreplicated_topics
@@ -312,7 +312,7 @@ class MayStopView(DetailedTableView):
         """Return the broker under the cursor as the selection, which is empty for a dedicated controller."""
         key = self.table.cursor_key
         is_broker = isinstance(key, int) and self.state.newest.broker(key) is not None
-        return Selection(thing=SelectedBroker(key) if is_broker and isinstance(key, int) else None)
+        return Selection(resource=SelectedBroker(key) if is_broker and isinstance(key, int) else None)
 
     def run_command(self, name: str) -> None:
         """Toggle the bell, skip or requeue the selected node, or delegate any other command."""

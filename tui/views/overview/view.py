@@ -184,7 +184,7 @@ class OverviewView(View):
     def select_row_for(self, command: str) -> None:
         """Select the problem row that suggests `command`, unless the command already applies to the selection."""
         row = self._suggested_commands().get(command)
-        if row is not None and command not in troubleshooting_commands(self.current_selection().thing):
+        if row is not None and command not in troubleshooting_commands(self.current_selection().resource):
             self._board.select(row)
 
     def location_for_command(self, command: str) -> Location | None:
@@ -212,7 +212,7 @@ class OverviewView(View):
 
         All other commands act on the whole cluster.
         """
-        return Selection(thing=resource_at(self._selected_location, self.cluster_state))
+        return Selection(resource=resource_at(self._selected_location, self.cluster_state))
 
     def visible_topics(self) -> Collection[str]:
         """Return the names of the busiest topics, which the overview displays."""
@@ -239,7 +239,7 @@ class OverviewView(View):
                 *self._suggested_commands(),
                 *(("balance",) if any(self.state.problems.of(ProblemKind.DISK_FULL)) else ()),
             }
-        ) | troubleshooting_commands(self.current_selection().thing)
+        ) | troubleshooting_commands(self.current_selection().resource)
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":

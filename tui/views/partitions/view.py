@@ -396,5 +396,5 @@ class BrokerPartitionsView(PartitionTableView):
     def current_selection(self) -> Selection:
         """Return the broker with its marked partitions, or with the topic under the cursor if none is marked."""
         if self.effective_marks:
-            return replace(super().current_selection(), thing=SelectedBroker(self._broker))
-        return Selection(thing=SelectedBroker(self._broker, self.current_topic()))
+            return replace(super().current_selection(), resource=SelectedBroker(self._broker))
+        return Selection(resource=SelectedBroker(self._broker, self.current_topic()))

@@ -251,7 +251,7 @@ class ProblemsView(DetailedTableView):
         return (
             offered
             | {"open", "elect", *([suggested] if suggested else [])}
-            | troubleshooting_commands(self.current_selection().thing)
+            | troubleshooting_commands(self.current_selection().resource)
             | snooze
             | ({"elect-unclean"} if offers_unclean_election(problem, self.state.snapshot) else set())
             | (set() if self._blocking_transaction is None else {"fence-producer"})
@@ -318,9 +318,9 @@ class ProblemsView(DetailedTableView):
             and location.screen == ScreenName.BROKER
             and isinstance(location.subject, int)
         ):
-            return Selection(thing=SelectedBroker(location.subject))
+            return Selection(resource=SelectedBroker(location.subject))
         resource = resource_at(location, self.cluster_state)
-        return super().current_selection() if resource is None else Selection(thing=resource)
+        return super().current_selection() if resource is None else Selection(resource=resource)
 
     def selection_for_command(self, command: str) -> Selection:
         """Return the selection, with two exceptions.
@@ -329,7 +329,7 @@ class ProblemsView(DetailedTableView):
         partition under the cursor, if the table lists unmarked partitions.
         """
         if command == "fence-producer":
-            return Selection(thing=self._blocking_transaction)
+            return Selection(resource=self._blocking_transaction)
         key = self.table.cursor_key
         if command == "elect-unclean" and isinstance(key, tuple) and not self.effective_marks:
             return Selection(partitions={key[0]: (key[1],)})

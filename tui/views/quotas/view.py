@@ -65,4 +65,4 @@ class QuotasView(AccessView[Quota]):
 
     def current_selection(self) -> Selection:
         """Return the quota under the cursor as the selection."""
-        return Selection(thing=self.resource_for(self.table.cursor_key), listed=SelectedQuota.kind)
+        return Selection(resource=self.resource_for(self.table.cursor_key), listed=SelectedQuota.kind)

@@ -263,7 +263,7 @@ class SchemasView(DetailedTableView):
 
     def current_selection(self) -> Selection:
         """Return the subject under the cursor and its topic."""
-        return replace(super().current_selection(), thing=self.resource_for(self.table.cursor_key))
+        return replace(super().current_selection(), resource=self.resource_for(self.table.cursor_key))
 
     def current_topic(self) -> str | None:
         """Return the first topic that uses the selected subject, or None if there is none."""

@@ -462,7 +462,7 @@ class TailView(View):
         """Return the selected record and its topic, or only the topic if no record is selected."""
         record = self._command_record or self._selected_record()
         if record is not None:
-            return Selection((record.topic,), thing=SelectedRecord(record))
+            return Selection((record.topic,), resource=SelectedRecord(record))
         is_read = self._tail is not None and self._tail.state in (TailState.WAITING, TailState.ENDED)
         return replace(super().current_selection(), listed="" if is_read else SelectedRecord.kind)
 

@@ -186,7 +186,7 @@ class TransactionsView(DetailedTableView):
         transaction = self._selected
         if transaction is None or command not in ("abort-transaction", "fence-producer"):
             return super().selection_for_command(command)
-        return Selection(thing=SelectedTransaction.from_scan(transaction))
+        return Selection(resource=SelectedTransaction.from_scan(transaction))
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

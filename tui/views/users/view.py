@@ -61,4 +61,4 @@ class UsersView(AccessView[ScramUser]):
 
     def current_selection(self) -> Selection:
         """Return the user under the cursor."""
-        return Selection(thing=self.resource_for(self.table.cursor_key), listed=SelectedUser.kind)
+        return Selection(resource=self.resource_for(self.table.cursor_key), listed=SelectedUser.kind)

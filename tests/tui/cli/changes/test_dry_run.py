@@ -38,7 +38,7 @@ from tests.tui.cli.command_tree import COMMANDS, flags_of
 DOCUMENTED = {
     command.partition(" --")[0]
     for operation in OPERATIONS
-    for use in operation.uses
+    for use in operation.documented_changes
     for command in use.commands
 }
 CHANGING = sorted(

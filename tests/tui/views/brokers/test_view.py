@@ -20,7 +20,7 @@ async def test_the_cursor_seeks_who_left_only_until_a_key_is_pressed(
     async with console(replace(now, brokers=(), brokers_loaded=False)) as ui:
         await ui.press("2", *keys)
         await ui.give(now)
-        assert ui.app.pages.view.current_selection().thing == SelectedBroker(chosen)
+        assert ui.app.pages.view.current_selection().resource == SelectedBroker(chosen)
 
 
 async def test_a_broker_opens_on_its_largest_partition() -> None:
