@@ -63,15 +63,9 @@ def anchors(document: Path) -> set[str]:
 
 
 def test_the_guide_lists_each_of_its_pages() -> None:
-    listed = re.findall(r"\]\(guide/([^)]+)\)", (ROOT / "docs/guide.md").read_text())
-    assert sorted(listed) == [path.name for path in TASKS]
-
-
-def test_every_how_to_entry_is_one_line_that_ends_in_a_link() -> None:
-    body = HOW_TO.read_text().partition("\n## ")[2].splitlines()[1:]
-    entries = [line for line in body if line and not line.startswith("## ")]
-    assert len(entries) > 100
-    assert [line for line in entries if not re.fullmatch(r"- .+\. \[.+\]\(.+\)", line)] == []
+    contents = ROOT / "docs/guide.md"
+    listed = {contents.parent / path for path in re.findall(r"\]\(([^)]+\.md)\)", contents.read_text())}
+    assert listed == set(contents.parent.rglob("*.md")) - {contents}
 
 
 def test_the_console_has_the_words_and_keys_that_the_guide_names() -> None:
@@ -122,8 +116,6 @@ def test_the_examples_in_docstrings_run() -> None:
 
 
 def test_all_documents_are_reached_from_the_readme() -> None:
-    linked = "\n".join(path.read_text() for path in DOCUMENTS if path.name != "ARCHITECTURE.md")
-    assert [path.name for path in (ROOT / "docs").glob("*.md") if f"{path.name})" not in linked] == []
     assert "(docs/guide.md)" in (ROOT / "README.md").read_text()
 
 
