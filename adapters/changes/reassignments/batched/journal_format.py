@@ -1,4 +1,4 @@
-"""Converts a journal to and from JSON. `docs/guide/reassign-in-batches.md` describes the format."""
+"""Converts a journal to and from JSON."""
 
 from __future__ import annotations
 
