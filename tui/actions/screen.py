@@ -36,8 +36,8 @@ class Screen(NamedTuple):
     """The help text. If empty, no command opens the screen, and it is reached only from another screen."""
     needs: tuple[str, ...]
     """The data that the screen shows, as names from `permissions.READ_ACCESS`."""
-    tab: tuple[str, str] = ("", "")
-    """The tab label and its short form for narrow terminals. Only numbered screens have a tab."""
+    tab: tuple[str, ...] = ("", "")
+    """The tab label, optionally followed by a short form. Only numbered screens have a tab."""
     title: str = ""
     short: str = ""
     """The breadcrumb label, if it differs from the name."""

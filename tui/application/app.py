@@ -24,6 +24,7 @@ from ktui.tui.actions.commands import BY_NAME, COMMANDS
 from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.application import startup_preview
+from ktui.tui.application.availability import disabled_reason
 from ktui.tui.application.bindings import bindings, palette_entries
 from ktui.tui.application.browser_tab import BrowserTab
 from ktui.tui.application.command_line import completions, parse
@@ -56,6 +57,7 @@ from ktui.tui.views.messages import (
     TopicGone,
 )
 from ktui.tui.views.pages import Pages
+from ktui.tui.views.screen_menu import screen_menu_lines
 from ktui.tui.views.tabs import ScreenTabs
 from ktui.widgets.bars.command_bar import CommandBar
 from ktui.widgets.bars.filter_bar import FilterBar
@@ -139,6 +141,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self._filtered_view = self.pages.view
         """The view that the filter bar applies to. The bar's messages can arrive after another view is shown."""
         self.command_bar = CommandBar(self._complete)
+        self._screen_menu = LinesPanel(id="screen-menu")
         self.key_bar = KeyBar()
         self._demo_hint = StatusLine(id="demo-hint") if settings.is_demo else None
         self.too_small = LinesPanel((line(TOO_SMALL),), wrap=True, id="too-small")
@@ -152,6 +155,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         yield self.filter_bar
         yield self.command_bar
         yield self.key_bar
+        yield self._screen_menu
         yield self.too_small
 
     def on_mount(self) -> None:
@@ -253,6 +257,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def show_keys(self) -> None:
         """Update the key bar with the keys that currently apply."""
         self._may_change = self.state.settings.may_change
+        self._update_screen_menu()
         if self.filter_bar.is_open or self.command_bar.is_open:
             hints = self.pages.view.FILTER_HINTS if self.filter_bar.is_open else keys.COMMAND_LINE_KEY_HINTS
             self.key_bar.show(hints)
@@ -263,6 +268,22 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.key_bar.show(
             keys.key_bar_entries(offered, keymap, self.size.width, has_way_back=can_go_back, first=first)
         )
+
+    @on(CommandBar.CommandEdited)
+    def _update_screen_menu(self) -> None:
+        """List the screens while the command line is open and empty."""
+        is_shown = self.command_bar.is_open and not self.command_bar.text
+        self._screen_menu.set_class(is_shown, "-open")
+        if is_shown:
+            screens = (
+                screen
+                for screen in SCREENS.values()
+                if screen.help and disabled_reason(self, screen.command) is None
+            )
+            self._screen_menu.show(
+                screen_menu_lines(screens, self.state.picture, self.state.settings.keymap, self.size.width)
+            )
+            self.command_bar.set_note(())
 
     @on(OthersInSight)
     def update_subscriptions(self) -> None:

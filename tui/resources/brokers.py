@@ -106,12 +106,12 @@ RESOURCE_TYPE: Final = ResourceType(
     "broker",
     (
         Screen("brokers", "brokers.view.BrokersView", "2", "list brokers, their state and disk usage",
-               ("brokers", "sizes"), tab=("Brokers", "Brokers"), problems=_PROBLEMS,
+               ("brokers", "sizes"), tab=("Brokers",), problems=_PROBLEMS,
                keywords="nodes, servers, hosts, disk, disk usage, disk space, disk full, storage, capacity, log dirs, "
                "log directories, racks, fenced, broker down, broker config, listeners, leader skew, versions, "
                "rack awareness, broker.rack, free disk space, kafka version, partition skew"),
         Screen("quorum", "quorum.view.QuorumView", "9", "show the controller quorum", ("controller",),
-               words=("controllers",), tab=("Quorum", "Quor"), problems=_QUORUM_PROBLEMS,
+               words=("controllers",), tab=("Quorum",), problems=_QUORUM_PROBLEMS,
                keywords="active controller, who is the controller, "
                "kraft, raft, zookeeper, zk, ensemble, voters, observers, metadata quorum, "
                "metadata log, epoch, migration, quorum status, quorum lag, controller election, controller broker"),

@@ -26,19 +26,19 @@ RESOURCE_TYPE: Final = ResourceType(
     "cluster",
     (
         Screen("overview", "overview.view.OverviewView", "1", "show cluster health and throughput",
-               ("brokers", "topics", "controller"), tab=("Overview", "Overv"),
+               ("brokers", "topics", "controller"), tab=("Overview",),
                keywords="home, dashboard, summary, status, health, cluster health, cluster info, cluster id, pulse, "
                "health check, cluster throughput"),
         Screen("problems", "problems.view.ProblemsView", "5", "list current problems, most severe first",
                ("topics", "topic-settings", "sizes", "moves"), words=("urp",), argument=TOPICS_FILTER,
-               tab=("Problems", "Prob"),
+               tab=("Problems",),
                keywords="alerts, issues, errors, warnings, incidents, unhealthy, outage, under-replicated partitions, "
                "under-replicated, underreplicated, offline, offline partitions, unavailable, under min isr, "
                "at min isr, certificate expiry, "
                "log directory offline, failed disk, jbod, no leader, leader not available, not enough replicas, "
                "certificate expires, partitions without leader"),
         Screen("events", "events.view.EventsView", "7", "list broker, leader and ISR changes", ("topics",),
-               argument=TOPICS_FILTER, tab=("Events", "Events"),
+               argument=TOPICS_FILTER, tab=("Events",),
                keywords="timeline, log, activity, what happened, leader changes, isr shrink, isr expand, flapping, "
                "unclean election, failover, isr changes, isr expansion, controller changes"),
     ),

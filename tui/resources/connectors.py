@@ -113,7 +113,7 @@ RESOURCE_TYPE: Final = ResourceType(
     "connector",
     (
         Screen("connectors", "connectors.view.ConnectorListView", "0", "list connectors and failed tasks",
-               ("connectors",), argument=FILTER, tab=("Connectors", "Conn"),
+               ("connectors",), argument=FILTER, tab=("Connectors",),
                problems=(ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED),
                is_useful=_is_connect_configured, is_recorded=_is_connect_configured,
                keywords="kafka connect, connect, tasks, failed tasks, workers, sinks, sources, debezium, mirrormaker, "

@@ -93,7 +93,7 @@ RESOURCE_TYPE: Final = ResourceType(
     "group",
     (
         Screen("groups", "groups.view.GroupListView", "6", "list consumer groups and their lag", ("groups",),
-               words=("lag",), argument=FILTER, tab=("Groups", "Groups"), problems=_PROBLEMS,
+               words=("lag",), argument=FILTER, tab=("Groups",), problems=_PROBLEMS,
                is_recorded=_has_group_data,
                keywords="consumer lag, consumer groups, consumers, cg, backlog, time lag, lagging, behind, offsets, "
                "share groups, streams groups, subscribers, group state, empty groups, inactive groups, catch-up time"),

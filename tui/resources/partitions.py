@@ -42,7 +42,7 @@ RESOURCE_TYPE: Final = ResourceType(
     "partition",
     (
         Screen("partitions", "partitions.view.PartitionsView", "4", "list partitions with their leader and ISR",
-               ("topics",), argument=TOPICS_FILTER, tab=("Partitions", "Part"), problems=_PROBLEMS,
+               ("topics",), argument=TOPICS_FILTER, tab=("Partitions",), problems=_PROBLEMS,
                keywords="isr, in-sync replicas, replicas, leaders, followers, replica assignment, elr, shards, "
                "partition leader, leader epoch, eligible leader replicas"),
         Screen("moves", "reassignments.view.ReassignmentsView", "", "show the progress of reassignments", ("moves",),

@@ -132,7 +132,7 @@ RESOURCE_TYPE: Final = ResourceType(
     "topic",
     (
         Screen("topics", "topics.view.TopicsView", "3", "list topics with size, throughput and health",
-               ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, tab=("Topics", "Topics"),
+               ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, tab=("Topics",),
                keywords="bytes, size, topic size, largest topics, biggest topics, disk, disk usage, growth, retention, "
                "last write, search topics, topic count, inactive topics, "
                "marked for deletion"),

@@ -24,7 +24,7 @@ _NUMBERED_NAMES: Final = frozenset(screen.name for screen in NUMBERED)
 
 @method_aliases(follow="update_tabs")
 class ScreenTabs(TabBar):
-    """The tab bar that lists the numbered screens."""
+    """The tab bar that lists the numbered screens, and the key that lists all others."""
 
     def update_tabs(self, state: ConsoleState, offered: Collection[str], places: Sequence[Location]) -> None:
         """Refresh the tabs, their badges and the active tab. `places` is the navigation history."""
@@ -32,7 +32,8 @@ class ScreenTabs(TabBar):
         useful = {
             screen.name for screen in NUMBERED if screen.name in offered and screen.is_useful(state.picture)
         }
-        self.show(build_tabs(useful, state.settings.keymap, badges), current_tab(places))
+        more = Tab("command", state.key("command"), "more", "more", keeps_title=True)
+        self.show((*build_tabs(useful, state.settings.keymap, badges), more), current_tab(places))
 
 
 def build_tabs(
@@ -43,7 +44,13 @@ def build_tabs(
     Not every screen is always offered. For example, a replay has no records.
     """
     return tuple(
-        Tab(screen.name, key_text(BY_NAME[screen.name], keymap), *screen.tab, news.get(screen.name))
+        Tab(
+            screen.name,
+            key_text(BY_NAME[screen.name], keymap),
+            screen.label,
+            screen.tab[-1],
+            news.get(screen.name),
+        )
         for screen in NUMBERED
         if screen.name in offered
     )

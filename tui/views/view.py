@@ -372,7 +372,8 @@ class View(Vertical):
 
 
 def breadcrumb_line(places: Sequence[Location]) -> Line:
-    """Return the breadcrumbs for a navigation history, or an empty line if it has fewer than two locations."""
+    """Return the breadcrumbs since the last cluster-wide screen, or an empty line on such a screen."""
+    places = places[max((index for index, place in enumerate(places) if place.subject is None), default=0) :]
     if len(places) < 2:
         return ()
     labels = [_breadcrumb_label(location) for location in places[-MAX_BREADCRUMBS:]]

@@ -70,6 +70,9 @@ class CommandBar(PromptBar):
             super().__init__(bar)
             self.text = text
 
+    class CommandEdited(BarMessage):
+        """Posted when the user changes the text."""
+
     class CommandClosed(BarMessage):
         """Posted when the bar closes, whether or not a command was entered."""
 
@@ -147,6 +150,7 @@ class CommandBar(PromptBar):
         event.stop()
         if self.is_open:
             self._update_completions(event.value)
+            self.post_message(self.CommandEdited(self))
 
     @on(LineInput.Submitted)
     def _handle_input_submitted(self, event: LineInput.Submitted) -> None:

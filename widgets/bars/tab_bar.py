@@ -26,6 +26,8 @@ class Tab:
     title: str
     short: str
     news: TextRun | None = None
+    keeps_title: bool = False
+    """Whether the title stays when other tabs shrink to their keys."""
 
 
 @frozen
@@ -44,23 +46,29 @@ _TAB_FORMATS = (
     _TabFormat(0, has_news=False),
     _TabFormat(0, is_short=True),
     _TabFormat(0, is_short=True, has_news=False),
-    _TabFormat(0, is_short=True, has_title=False),
-    _TabFormat(0, is_short=True, has_title=False, has_news=False),
 )
 """The formats from most to least detailed. The first that fits is used."""
+_KEY_ONLY = _TabFormat(0, has_title=False, has_news=False)
 
 
 def arrange(tabs: Sequence[Tab], current: str | None, width: int) -> tuple[tuple[str, Line], ...]:
     """Return the name and text of each tab, left to right, in the most detailed format that fits `width`."""
-    layouts = (
-        tuple(_format_tab(tab, tab.name == current, tab_format) for tab in tabs)
-        for tab_format in _TAB_FORMATS
-    )
     layout: tuple[tuple[str, Line], ...] = ()
-    for layout in layouts:
+    for layout in _layouts(tabs, current):
         if sum(cell_width(runs) for _, runs in layout) <= width:
             break
     return layout
+
+
+def _layouts(tabs: Sequence[Tab], current: str | None) -> Iterator[tuple[tuple[str, Line], ...]]:
+    """Yield ever narrower layouts. In the end, tabs shrink to their keys one by one, from the right."""
+    for tab_format in _TAB_FORMATS:
+        layout = [_format_tab(tab, tab.name == current, tab_format) for tab in tabs]
+        yield tuple(layout)
+    for index, tab in reversed(list(enumerate(tabs))):
+        if tab.name != current and not tab.keeps_title:
+            layout[index] = _format_tab(tab, False, _KEY_ONLY)
+            yield tuple(layout)
 
 
 def _format_tab(tab: Tab, is_current: bool, tab_format: _TabFormat) -> tuple[str, Line]:
@@ -73,18 +81,15 @@ def _tab_runs(tab: Tab, is_current: bool, tab_format: _TabFormat) -> Iterator[Te
     title = tab.short if tab_format.is_short else tab.title
     key, label = (Tone.CURRENT, Tone.CURRENT) if is_current else (Tone.KEY, Tone.MUTED)
     yield TextRun(f" {tab.key}", key)
-    if not tab_format.has_news and tab.news is not None:
-        # The badge replaces the space, so that a full line does not grow.
-        yield TextRun(_short_badge(tab.news.text), tab.news.tone)
-    elif tab_format.has_title or is_current:
-        yield TextRun(" ", label)
-    if tab_format.has_title or is_current:
-        yield TextRun(title, label)
+    if tab_format.has_title:
+        yield TextRun(f" {title}", label)
     if tab_format.has_news:
         yield TextRun(" ", Tone.CURRENT if is_current else Tone.NORMAL)
         if tab.news is not None:
             yield tab.news
             yield TextRun(" ")
+    elif tab.news is not None:
+        yield TextRun(_short_badge(tab.news.text), tab.news.tone)
     yield TextRun(" " * tab_format.gap)
 
 

@@ -18,7 +18,7 @@ async def test_the_first_paint_needs_no_answer() -> None:
     async with console() as ui:
         assert ui.header == "local  ○ connecting…"
         assert "─ Loading…" in ui.text
-        assert "  ".join(ui.lines[1].split()[:4]) == "1  Overv  2  Brokers"
+        assert "  ".join(ui.lines[1].split()[:4]) == "1  Overview  2  Brokers"
         assert ui.keys.endswith(": cmd  ? help  q quit")
 
 

@@ -15,6 +15,11 @@ from tests.tui.harness import console
     ("places", "text"),
     [
         ([Location("groups")], ""),
+        ([Location("topics"), Location("topic", "a"), Location("review"), Location("upgrade")], ""),
+        (
+            [Location("topics"), Location("topic", "a"), Location("groups"), Location("group", "b")],
+            "Groups › b",
+        ),
         (
             [Location("groups"), Location("group", "reports"), Location("why", "reports")],
             "Groups › reports › lag causes",

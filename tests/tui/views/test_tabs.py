@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.actions.screens import NUMBERED
+from ktui.tui.actions.screens import NUMBERED, SCREEN_COMMANDS, SCREENS
+from ktui.tui.views.screen_menu import screen_menu_lines
 from ktui.tui.views.tabs import build_tabs, current_tab, tab_badges
 from ktui.widgets.bars.tab_bar import arrange
 from ktui.widgets.text.cells import Tone, plain
@@ -36,11 +38,32 @@ def test_the_lit_tab_is_that_of_the_thing_that_is_shown() -> None:
     assert current_tab((Location("topics"), Location("chart"))) == "topics"
 
 
-def test_a_narrow_tab_abbreviates_its_name_and_all_tabs_fit_into_eighty_columns() -> None:
-    shown = build_tabs({screen.name for screen in NUMBERED}, {}, {})
-    assert all(tab.title.startswith(tab.short) for tab in shown)
-    text = "".join(plain(runs) for _, runs in arrange(shown, None, 80))
-    assert [tab.short for tab in shown if tab.short not in text] == []
+def test_tabs_show_whole_words_and_every_key_at_any_width() -> None:
+    tabs = build_tabs({screen.name for screen in NUMBERED}, {}, {})
+    keys, titles = {tab.key for tab in tabs}, {tab.title for tab in tabs}
+    for width in range(60, 130, 5):
+        for current in tabs:
+            text = "".join(plain(runs) for _, runs in arrange(tabs, current.name, width))
+            assert len(text) <= width
+            assert {current.title, *keys} <= set(text.split()) <= keys | titles
+
+
+async def test_the_last_tab_lists_every_screen_until_the_user_types() -> None:
+    async with console(small()) as ui:
+        await ui.pilot.click("ScreenTabs", offset=(ui.lines[1].index(": more"), 0))
+        await ui.until(lambda: "Screens" in ui.text)
+        listed = set(ui.text.partition("Screens")[2].split())
+        assert [command.name for command in SCREEN_COMMANDS if listed.isdisjoint(command.aliases)] == []
+        assert ui.lines[-2].startswith(":")
+        await ui.press("r")
+        await ui.until(lambda: "Screens" not in ui.text)
+
+
+def test_the_menu_notes_what_needs_attention() -> None:
+    note = Problem(ProblemKind.UPGRADE_NOT_FINALIZED, ProblemSubject(), Severity.NOTE)
+    lines = screen_menu_lines(SCREENS, ClusterState(problems=ProblemsSnapshot((note,))), {}, 80)
+    assert any("upgrade (not finalized)" in plain(line) for line in lines)
+    assert max(len(plain(line)) for line in lines) <= 80
 
 
 async def test_digits_and_clicks_choose_screens_from_everywhere() -> None:

@@ -22,9 +22,9 @@ def shown(width: int, current: str | None = "topics") -> str:
     [
         (80, " 2 Brokers ✕1   3 Topics   6 Groups 4"),
         (37, " 2 Brokers ✕1  3 Topics  6 Groups 4"),
-        (33, " 2✕Brokers 3 Topics 6!Groups"),
-        (26, " 2✕Brok 3 Topic 6!Group"),
-        (20, " 2 ✕1  3 Topic  6 4"),
+        (33, " 2 Brokers✕ 3 Topics 6 Groups!"),
+        (26, " 2 Brok✕ 3 Topic 6 Group!"),
+        (20, " 2 Brok✕ 3 Topic 6!"),
         (10, " 2✕ 3 Topic 6!"),
     ],
 )

@@ -1,0 +1,64 @@
+"""The list of all screens, which appears above the empty command line."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Final
+
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.problems.model import TRANSACTION_KINDS, ProblemKind
+from ktui.tui.actions.commands import key_text
+from ktui.tui.actions.screen import Screen
+from ktui.tui.text.formats import counted
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width
+
+_GAP: Final = 2
+
+
+def screen_menu_lines(
+    screens: Iterable[Screen], cluster: ClusterState, keymap: Mapping[str, str], width: int
+) -> tuple[Line, ...]:
+    """List each screen's key and command in columns, with a note on those that need attention."""
+    notes = _notes(cluster)
+    ordered = sorted(screens, key=lambda screen: screen.argument.is_required)
+    entries = [_entry(screen, keymap, notes.get(screen.name, "")) for screen in ordered]
+    heading = (TextRun(" Screens", Tone.TITLE), TextRun("  type a name, or any other command", Tone.MUTED))
+    return (heading, *_in_columns(entries, width))
+
+
+def _notes(cluster: ClusterState) -> Mapping[str, str]:
+    """Return notes for the screens that have no tab to show a badge on."""
+    problems = cluster.problems
+    transactions = len(problems.of(*TRANSACTION_KINDS, ProblemKind.OPEN_TRANSACTION))
+    kinds = {problem.kind for problem in problems.problems}
+    return {
+        "transactions": counted(transactions, "problem") if transactions else "",
+        "upgrade": "not finalized" if ProblemKind.UPGRADE_NOT_FINALIZED in kinds else "",
+        "moves": "stuck" if ProblemKind.MOVE_STUCK in kinds else "",
+    }
+
+
+def _entry(screen: Screen, keymap: Mapping[str, str], note: str) -> Line:
+    command = screen.command
+    label = screen.label.lower()
+    return (
+        TextRun(f" {key_text(command, keymap):1} ", Tone.KEY),
+        TextRun(label if label in command.aliases else command.aliases[0]),
+        TextRun(f" {screen.argument.value}" if screen.argument.is_required else "", Tone.MUTED),
+        TextRun(note and f" ({note})", Tone.WARN),
+    )
+
+
+def _in_columns(entries: Sequence[Line], width: int) -> Sequence[Line]:
+    """Arrange the entries from top to bottom in as few rows as fit in `width`, as `ls` does."""
+    for height in range(1, len(entries)):
+        columns = [entries[start : start + height] for start in range(0, len(entries), height)]
+        widths = [max(map(cell_width, column)) + _GAP for column in columns]
+        if sum(widths) - _GAP <= width:
+            padded = [
+                (*entry, TextRun(" " * (widths[index // height] - cell_width(entry))))
+                for index, entry in enumerate(entries)
+            ]
+            return [sum(padded[row::height], ())[:-1] for row in range(height)]
+    return entries
