@@ -6,5 +6,5 @@ growth of the leaders' logs, unless the brokers' own metrics are available. Part
 they are visible, marked or charted, up to 5,000 partitions.
 
 Start with `snapshot.py`, the immutable snapshot that screens read, which is replaced at most once per second.
-`store.py` builds it from the samples that `sampling/` collects.
+`store.py` builds it from the samples that `sampling/` collects. `past/` reads the traffic from before the first sample.
 """

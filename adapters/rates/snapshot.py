@@ -16,6 +16,7 @@ from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.frames import TIERS, RateFrame, unpack_rate
 from ktui.adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, RateMethod, UnmeasuredPartitions
 from ktui.adapters.rates.meter import OwnTraffic
+from ktui.adapters.rates.past.model import BACKFILL_MS, PastTraffic
 from ktui.adapters.rates.series import SeriesSnapshot
 from ktui.adapters.rates.smoothing import SmoothedRate
 from ktui.lower_bound import derived_from
@@ -78,6 +79,8 @@ class RatesSnapshot:
     pins_left_out: int = 0
     """The number of pinned partitions that have no history because of the partition limit."""
     unmeasured: UnmeasuredPartitions | None = None
+    past: PastTraffic | None = None
+    """The traffic before the first samples. Only a console adds it, for display, and no rate here includes it."""
     _has_lower_bounds: bool = field(default=False, init=False, repr=False)
 
     @cached_property
@@ -175,9 +178,14 @@ class RatesSnapshot:
             and not (self._has_recent_traffic or other._has_recent_traffic)
         )
 
+    @property
+    def shows_past(self) -> bool:
+        """Whether past traffic is still moving through the charts."""
+        return self.past is not None and 1000 * self.at < self.past.end_ms + BACKFILL_MS
+
     @cached_property
     def _has_recent_traffic(self) -> bool:
-        return any(self.with_lower_bounds.spark(CLUSTER, TIERS[0].count))
+        return self.shows_past or any(self.with_lower_bounds.spark(CLUSTER, TIERS[0].count))
 
     def busiest(self, count: int) -> tuple[str, ...]:
         """Return the names of up to `count` topics with the highest rates, highest first. Idle topics are omitted."""

@@ -185,6 +185,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def on_unmount(self) -> None:
         if self._heartbeat is not None:
             self._heartbeat.stop()
+        self.state.past_traffic.stop()
         if not self.wants_another_cluster:  # The cluster list keeps using the feed.
             self.state.feed.stop(0)
 
@@ -215,7 +216,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if not is_same_except_quorum(shown.snapshot, picture.snapshot):
             self.show_all()
         elif not picture.is_same(replace(shown, snapshot=picture.snapshot)):
-            if arrived.is_only_later:
+            if arrived.is_only_later and not self.state.rates.shows_past:
                 self._redraw_schedule.mark_idle()
             else:
                 self._redraw_schedule.mark_drawn()

@@ -10,6 +10,7 @@ from ktui.adapters.rates.keys import ClusterKey, RateKey
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.formats import rate
+from ktui.tui.text.past_traffic import backfilled_samples
 from ktui.widgets.charts.sparklines import Values, peak, rate_cell, rate_column
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, TextRun, Tone
 
@@ -74,7 +75,8 @@ class RateRenderer:
 
 def sparkline_samples(rates: RatesSnapshot, key: RateKey, count: int) -> Values:
     """Return up to `count` of the newest rate samples, without leading unknown values."""
-    return tuple(dropwhile(lambda value: value is None, rates.with_lower_bounds.spark(key, count)))
+    samples = backfilled_samples(rates, key, rates.with_lower_bounds.spark(key, count))
+    return tuple(dropwhile(lambda value: value is None, samples))
 
 
 def shared_scale_max(rates: RatesSnapshot, keys: Iterable[RateKey], spark_width: int) -> float | None:

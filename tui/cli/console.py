@@ -171,6 +171,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         registry_trust=target.trust(target.schema_registry),
         schema_files=target.schema_files,
         decoder_commands=target.decoder_commands,
+        backfills=target.backfills,
         via=target.via,
         look=resolve_appearance(config),
     )

@@ -50,6 +50,10 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui topic describe orders payments --json -p prod",
     ),
     "topic producers": ("ktui topic producers orders -p prod",),
+    "topic traffic": (
+        "ktui topic traffic orders --since 1d -p prod",
+        "ktui topic traffic orders payments --step 10s --csv -p prod",
+    ),
     "topic keys": (
         "ktui topic keys orders -p prod",
         "ktui topic keys orders --top 50 --sample 200000 --json -p prod",

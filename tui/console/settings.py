@@ -75,6 +75,8 @@ class ConsoleSettings:
     """Whether this replay is `ktui demo`, which suggests what to press next."""
     decoder_commands: tuple[DecoderCommand, ...] = ()
     """The programs that decode the records of some topics."""
+    backfills: bool = False
+    """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
 
     @property
     def may_change(self) -> bool:

@@ -20,6 +20,7 @@ from ktui.aliases import method_aliases
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.rates import RateRenderer, shared_scale_max
 from ktui.tui.console.feed import FeedPort, PlayerPort
+from ktui.tui.console.past_traffic import PastTrafficSource
 from ktui.tui.console.recordings import OpenedRecording
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.snoozed_problems import SnoozedProblems, default_snooze_path
@@ -64,6 +65,7 @@ class ConsoleState:
         self.settings = settings
         self.times = TimeFormatter(settings.uses_utc, zone)
         self._newest = self._shown = ClusterState()
+        self.past_traffic = PastTrafficSource(feed, backfills=settings.backfills)
         self.has_common_scale = True
         """Whether all sparklines in a table share one scale."""
         self.pace = 1.0
@@ -89,6 +91,7 @@ class ConsoleState:
         if self.is_paused:
             return False
         self._shown = picture
+        self.past_traffic.backfill_if_due(picture, self.clock_ms())
         return True
 
     @property
@@ -113,7 +116,7 @@ class ConsoleState:
 
     @property
     def rates(self) -> RatesSnapshot:
-        return self._shown.rates
+        return self.past_traffic.displayed_rates(self._shown)
 
     @property
     def groups(self) -> GroupsSnapshot:

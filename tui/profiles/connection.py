@@ -42,6 +42,7 @@ def profile_connection_config(profile: Profile) -> ConnectionConfig:
         schema_registry=profile.schema_registry,
         schema_files=profile.schema_files,
         decoder_commands=profile.decoder_commands,
+        backfills=profile.backfills,
         connect=profile.connect,
         mask_rules=profile.mask_rules,
         limits=profile.limits,

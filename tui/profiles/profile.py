@@ -35,7 +35,7 @@ SETTINGS: Final = (
     *_ADDRESS_SETTINGS, *_FILE_SETTINGS, "client", "controller_client", "environment", "color", "read_only",
     "allow_writes", "live_log", "expect_cluster_id", "protected_topics", "traffic_bytes_per_s", "metrics",
     "schema_registry", "schemas", "key_schemas", "kafka_connect", "masks", "key_masks", "via", "addresses",
-    "problems", "alerts", "all_clusters", "decoders", "key_decoders",
+    "problems", "alerts", "all_clusters", "decoders", "key_decoders", "backfill",
 )  # fmt: skip
 _MIN_TRAFFIC_BYTES_PER_S: Final = 10_000
 
@@ -84,6 +84,8 @@ class Profile:
     """A function that reloads the profile from its file, and raises ConfigError on failure."""
     decoder_commands: tuple[DecoderCommand, ...] = ()
     """The programs that decode the records of some topics."""
+    backfills: bool = True
+    """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
 
     def security(self) -> Security | None:
         """Return the TLS and SASL settings from the `client` table, or None if there is no such table.
@@ -163,6 +165,7 @@ def parse_profile(name: str, table: ConfigTable, *, takes_inline_secrets: bool) 
         limits=parse_problem_limits(table),
         alerts=parse_alert_tables(table),
         is_in_all_clusters=table.get_bool("all_clusters") is not False,
+        backfills=table.get_bool("backfill") is not False,
         client=table.get_table("client"),
         controller_client=table.get_table("controller_client"),
         takes_inline_secrets=takes_inline_secrets,

@@ -109,7 +109,8 @@ def _read_access() -> tuple[DataAccess, ...]:
 
     return (
         DataAccess("topics, leaders, in-sync replicas, throughput", (DESCRIBE_TOPIC,), "topics",
-             ("status", "events", "topic list", "topic describe", "record", "watch", "broker safe-to-stop"),
+             ("status", "events", "topic list", "topic describe", "topic traffic", "record", "watch",
+              "broker safe-to-stop"),
              without="the topic is not listed. With Describe on Cluster, hidden topics are counted"),
         DataAccess("topic configs", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
              ("config get", "topic describe", "broker safe-to-stop"),
@@ -150,7 +151,7 @@ RESOURCE_TYPE: Final = ResourceType(
         Screen("chart", "chart.view.ChartView", "c", "chart throughput for the selected rows", ("topics",),
                argument=TOPICS, leads=_chart_location, pins=_charted_topics,
                keywords="graph, plot, throughput, traffic, metrics, bytes, bytes in, bytes per second, "
-               "messages per second, message rate"),
+               "messages per second, message rate, traffic history"),
     ),
     (
         _sort_command("busiest", "sort topics by messages per second",

@@ -11,12 +11,15 @@ from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.rates.keys import CLUSTER, RateKey
+from ktui.adapters.rates.past.model import PastTraffic, TrafficStep
 from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE, TimelineSnapshot
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound, derived_from
+from ktui.past_rate import of_same_kind
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate
+from ktui.tui.text.past_traffic import backfilled_series, split_at_live
 from ktui.tui.text.rates_help import history_limit_warning
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.charts.chart_axes import short_number
@@ -42,13 +45,18 @@ class ChartSpan:
     seconds: int
     words: str
     joined_s: float
+    step_s: int = 5
+    """The resolution of the past and of the cursor."""
 
 
 SPANS: Final = (
     ChartSpan(300, "5 min", 5.0),
-    ChartSpan(3_600, "1 h", 30.0),
-    ChartSpan(86_400, "1 day", 900.0),
+    ChartSpan(3_600, "1 h", 30.0, 30),
+    ChartSpan(86_400, "1 day", 900.0, 900),
 )
+TOPIC_SPANS: Final = (*SPANS, ChartSpan(604_800, "1 week", 3_600.0, 3_600))
+"""The ranges of a topic's chart, whose past can reach further back than the live samples."""
+_EDGE_S: Final = 0.001
 AVERAGE_WINDOW_S: Final = 10.0
 MAX_BREAKDOWN_SERIES: Final = 5
 """The maximum number of partitions or brokers drawn next to their total."""
@@ -67,6 +75,8 @@ class ChartQuery:
     measure: ThroughputMeasure = ThroughputMeasure.MESSAGES
     span: ChartSpan = SPANS[0]
     zone: tzinfo | None = None
+    past: PastTraffic | None = None
+    """The traffic to draw before the live samples."""
 
 
 def make_chart_subject(topics: Iterable[str], partitions: Mapping[str, Iterable[int]]) -> ChartSubject:
@@ -119,11 +129,7 @@ def chart_data(
     A single topic is drawn with its busiest partitions, and the cluster with its busiest brokers.
     """
     main_keys = _main_series_keys(question.subject)
-    shown = (
-        main_keys
-        if len(main_keys) <= MAX_NAMED_SERIES
-        else _busiest_keys(main_keys, rates, question.span, MAX_NAMED_SERIES)
-    )
+    shown = named_series_keys(question, rates)
     keys = [*shown, *_breakdown_keys(question, rates, snapshot)]
     format_name = _short_series_name if len(subject_topics(question.subject)) == 1 else _full_series_name
     is_bytes = question.measure is ThroughputMeasure.BYTES
@@ -131,7 +137,7 @@ def chart_data(
         _build_series(
             format_name(key),
             key,
-            question.span,
+            question,
             rates,
             factor=_average_record_size(rates, key) if is_bytes else 1.0,
         )
@@ -156,6 +162,12 @@ def chart_data(
         empty_text=_empty_chart_message(question, rates, snapshot),
         happened=timeline_markers(timeline, since=end - question.span.seconds),
     )
+
+
+def named_series_keys(query: ChartQuery, rates: RatesSnapshot) -> Sequence[RateKey]:
+    """Return the keys of the subject's own series, or the busiest of them if there are too many to draw."""
+    keys = _main_series_keys(query.subject)
+    return keys if len(keys) <= MAX_NAMED_SERIES else _busiest_keys(keys, rates, query.span, MAX_NAMED_SERIES)
 
 
 def _main_series_keys(subject: ChartSubject) -> tuple[RateKey, ...]:
@@ -227,16 +239,30 @@ def max_sample_gap_s(rates: RatesSnapshot, span: ChartSpan = SPANS[0]) -> float:
 
 
 def _build_series(
-    name: str, key: RateKey, span: ChartSpan, rates: RatesSnapshot, *, factor: float | None
+    name: str, key: RateKey, query: ChartQuery, rates: RatesSnapshot, *, factor: float | None
 ) -> ChartSeries:
-    """Build a smoothed chart series from a key's rate history, multiplied by `factor`."""
-    points = rates.with_lower_bounds.history(key, span.seconds)
+    """Build a chart series from a key's past and its smoothed live samples, multiplied by `factor`."""
+    span = query.span
+    live = rates.with_lower_bounds.history(key, span.seconds)
+    past = query.past.series.get(key) if query.past else None
+    if not isinstance(query.subject, str):
+        past = backfilled_series(rates, key)
+    steps, until = split_at_live(past, live)
+    live = tuple(point for point in live if point.at > until)
+    earlier = list(_staircase(steps, until))
     values = tuple(
-        None if mean is None or factor is None else derived_from([mean], mean * factor)
-        for mean in _moving_average(points)
+        None if value is None or factor is None else of_same_kind([value], value * factor)
+        for value in (*(point.value for point in earlier), *_moving_average(live))
     )
     joined_s = max_sample_gap_s(rates, span) if span.seconds else inf
-    return ChartSeries(name, tuple(point.at for point in points), values, joined_s=joined_s)
+    return ChartSeries(name, tuple(point.at for point in (*earlier, *live)), values, joined_s=joined_s)
+
+
+def _staircase(steps: Iterable[TrafficStep], until: float) -> Iterator[RatePoint]:
+    """Yield a point at both ends of each step, because its rate is an average over all of it."""
+    for step in steps:
+        yield RatePoint(step.start_ms / 1000 + _EDGE_S, step.rate)
+        yield RatePoint(min(until, step.end_ms / 1000), step.rate)
 
 
 def _moving_average(points: Iterable[RatePoint]) -> Iterator[float | None]:

@@ -9,7 +9,8 @@ from math import ceil, inf
 from typing import Final
 
 from ktui.frozen import frozen
-from ktui.lower_bound import LowerBound, derived_from
+from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate, of_same_kind
 from ktui.widgets.charts.chart_axes import time_ticks, to_datetime, value_axis_ticks
 from ktui.widgets.charts.marks import ChartEvent, markers_between, overlay_markers, place_labels
 from ktui.widgets.charts.sparklines import Glyphs
@@ -51,13 +52,15 @@ class AreaData:
     """The events to mark, oldest first."""
     joined_s: float = inf
     """The longest time that one point can cover. A longer gap between points is drawn as unknown."""
+    is_fixed: bool = False
+    """Whether the chart shows exactly its span, at full scale, because it does not scroll."""
 
 
 def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.BLOCKS) -> tuple[Line, ...]:
     """Render an area chart as `height` lines of `width` cells, with the time axis last.
 
     The chart scrolls by whole cells, and only once a cell is full. The result is empty if there is too little
-    space. Zero is a line, an unknown value is dotted, and a lower bound is shaded.
+    space. Zero is a line, an unknown value is dotted, the past is striped, and a lower bound or estimate is shaded.
     """
     rows = height - 1
     highest, outliers = _clip_outliers(data)
@@ -67,7 +70,7 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     if rows < 1 or cells < CELLS_PER_TIME:
         return ()
     cell_s = data.span_s / cells
-    end = ceil(data.end / cell_s) * cell_s
+    end = data.end if data.is_fixed else ceil(data.end / cell_s) * cell_s
     start = end - cells * cell_s
     columns = _column_means(data, start, cell_s / 2, 2 * cells)
     newest = round(cells * HIGHLIGHTED_FRACTION)
@@ -75,7 +78,7 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     tones = [Tone.PAST] * (cells - newest) + [Tone.ACCENT] * newest
     marks = markers_between((*data.happened, *outliers), start, end, cells)
     event_labels = place_labels(marks, cells, rows)
-    first_at = next((at for at, value in data.points if value is not None), end)
+    first_at = start if data.is_fixed else next((at for at, value in data.points if value is not None), end)
     stacks = [
         " " * rows
         if (left, right) == (None, None) and not first_at < start + (cell + 1) * cell_s <= data.end
@@ -97,7 +100,7 @@ def _clip_outliers(data: AreaData) -> tuple[float, tuple[ChartEvent, ...]]:
     """
     ranked = sorted(((float(value), at) for at, value in data.points if value), reverse=True)
     peak, peak_at = ranked[0] if ranked else (0.0, 0.0)
-    if len(ranked) >= _MAX_OUTLIERS + _MIN_ORDINARY_SAMPLES:
+    if not data.is_fixed and len(ranked) >= _MAX_OUTLIERS + _MIN_ORDINARY_SAMPLES:
         ordinary = ranked[_MAX_OUTLIERS][0]
         if peak > _OUTLIER_FACTOR * ordinary:
             return ordinary, (ChartEvent(peak_at - 0.5, f"▲{data.number(peak)}", Tone.KEY),)
@@ -109,10 +112,12 @@ def _stack(left: float | None, right: float | None, top: float, rows: int, glyph
     if left is None and right is None:
         return _UNKNOWN[glyphs].rjust(rows)
     heights = _height_in_dots(left, top, rows), _height_in_dots(right, top, rows)
-    if isinstance(left, LowerBound) or isinstance(right, LowerBound):
+    if isinstance(left, LowerBound | PastEstimate) or isinstance(right, LowerBound | PastEstimate):
         # "At least zero" says no more about the total than "unknown".
         filled = min(rows, max(1, round(max(heights) / DOTS_PER_CELL)))
         return (_LOWER_BOUND[glyphs] * filled if any(heights) else _UNKNOWN[glyphs]).rjust(rows)
+    if isinstance(left, PastRate) and any(heights):
+        return _cell_column(max(heights), 0, rows, glyphs).replace("#", "|")
     return _cell_column(*heights, rows, glyphs) if any(heights) else _ZERO.rjust(rows)
 
 
@@ -130,9 +135,11 @@ def _column_means(data: AreaData, start: float, column_s: float, count: int) -> 
         previous_time = timestamp
         if value is None:
             continue
-        for column in range(max(0, first), min(count, max(last, first + 1))):
+        for column in range(
+            max(0, min(first, count - 1) if data.is_fixed else first), min(count, max(last, first + 1))
+        ):
             columns[column].append(value)
-    return [derived_from(values, sum(values) / len(values)) if values else None for values in columns]
+    return [of_same_kind(values, sum(values) / len(values)) if values else None for values in columns]
 
 
 def _height_in_dots(value: float | None, top: float, rows: int) -> int:

@@ -73,6 +73,8 @@ class ChartData:
     empty_text: str = "No samples yet."
     happened: tuple[ChartEvent, ...] = ()
     """Events that may explain the curves, oldest first."""
+    cursor: float | None = None
+    """The time at which to draw a vertical line."""
 
     def span(self) -> tuple[float, float] | None:
         """Return the start and end of the time axis, or None if neither samples nor explicit bounds define them."""

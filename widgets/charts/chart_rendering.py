@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from math import ceil, floor
 from operator import itemgetter
 from string import ascii_lowercase
@@ -40,7 +40,7 @@ ITEM_SPACING: Final = 2
 EARLIER_COLUMNS: Final = 3
 LEGEND_SYMBOLS: Final = {Glyphs.BLOCKS: "━", Glyphs.ASCII: "*"}
 NO_SAMPLE_TEXT: Final = "no sample"
-_TO_ASCII: Final = str.maketrans("┤│┼└┬┴┘┐┌├─…━┊→≥", "||++++++++-~*:>>")
+_TO_ASCII: Final = str.maketrans("┤│┼└┬┴┘┐┌├─…━┊→≥▲", "||++++++++-~*:>>^")
 
 ChartLine = tuple[InkPiece, ...]
 
@@ -193,7 +193,13 @@ def render_plot_area(
     )
     curves = _build_curves(shown, start, (end - start) / columns)
     plotted = plot(curves, frame, width, height - len(label_lines), glyphs=glyphs)
-    curve_lines = [list(_with_event_markers(line, marks, left)) for line in plotted[:-AXIS_LINES]]
+    verticals = {left + mark.column: (MARK, mark.of.tone) for mark in marks}
+    if data.cursor is not None:
+        column = left + min(columns - 1, max(0, round((data.cursor - start) / (2 * half))))
+        verticals[column] = "│", Tone.KEY
+        # The curve may fill the cursor's whole column, so the axis shows it too.
+        plotted[-AXIS_LINES] = list(_with_verticals(plotted[-AXIS_LINES], {column: ("▲", Tone.KEY)}, "─┬"))
+    curve_lines = [list(_with_verticals(line, verticals)) for line in plotted[:-AXIS_LINES]]
     return [*label_lines, *curve_lines, *plotted[-AXIS_LINES:]]
 
 
@@ -205,18 +211,17 @@ def _event_label_line(
     return [(" " * left, Tone.MUTED), *((run.text, run.tone) for run in runs)]
 
 
-def _with_event_markers(
-    line: Sequence[InkPiece], marks: Sequence[EventMarker], left: int
+def _with_verticals(
+    line: Sequence[InkPiece], verticals: Mapping[int, InkPiece], free: str = " "
 ) -> Iterator[InkPiece]:
-    """Yield a plotted line with event markers drawn in the cells that no curve occupies."""
-    tones = {left + mark.column: mark.of.tone for mark in marks}
+    """Yield a plotted line with event markers and the cursor drawn over the `free` characters in their columns."""
     begin = 0
     for text, ink in line:
         done = 0
-        for column in sorted(tones):
-            if done <= column - begin < len(text) and text[column - begin] == " ":
+        for column in sorted(verticals):
+            if done <= column - begin < len(text) and text[column - begin] in free:
                 yield text[done : column - begin], ink
-                yield MARK, tones[column]
+                yield verticals[column]
                 done = column - begin + 1
         yield text[done:], ink
         begin += len(text)

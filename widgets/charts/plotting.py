@@ -16,6 +16,7 @@ from typing import Any, Final
 
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate
 from ktui.widgets.charts.chart_axes import AxisTick
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Tone
@@ -121,14 +122,17 @@ def _marker(plotext: Any, symbol: str, number: int) -> Any:
 
 
 def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None:
-    """Add a curve to the plotext figure, with its lower bounds shaded."""
-    parts: dict[bool, list[list[tuple[float, float]]]] = {False: [], True: []}
+    """Add a curve to the plotext figure, with its past in heavy lines, and its lower bounds and estimates shaded."""
+    live, past, shaded = (
+        ("braille", "hd", "░") if glyphs is Glyphs.BLOCKS else (curve.letter or "*", "#", "/")
+    )
+    symbols: dict[type, str] = {PastRate: past, PastEstimate: shaded, LowerBound: shaded}
+    parts: dict[str, list[list[tuple[float, float]]]] = {past: [], live: [], shaded: []}
     for stretch in curve.stretches:
-        for is_lower_bound, points in groupby(stretch, lambda point: isinstance(point[1], LowerBound)):
-            parts[is_lower_bound].append([(x, float(y)) for x, y in points])
-    solid, shaded = ("braille", "░") if glyphs is Glyphs.BLOCKS else (curve.letter or "*", "/")
-    _draw_stretches(plotext, parts[False], _marker(plotext, solid, number))
-    _draw_stretches(plotext, parts[True], _marker(plotext, shaded, number))
+        for symbol, points in groupby(stretch, lambda point: symbols.get(type(point[1]), live)):
+            parts[symbol].append([(x, float(y)) for x, y in points])
+    for symbol, stretches in parts.items():
+        _draw_stretches(plotext, stretches, _marker(plotext, symbol, number))
 
 
 def _draw_stretches(plotext: Any, stretches: Sequence[Sequence[tuple[float, float]]], marker: Any) -> None:

@@ -1,8 +1,8 @@
-"""Text sparklines with a zero baseline, in which zeros, lower bounds and gaps all look different."""
+"""Text sparklines with a zero baseline, in which zeros, lower bounds, past rates and gaps all look different."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY
 from enum import StrEnum
 from functools import lru_cache
@@ -11,7 +11,8 @@ from math import ceil, isfinite
 from typing import Final
 
 from ktui.frozen import frozen
-from ktui.lower_bound import LowerBound, derived_from
+from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate, of_same_kind
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 from ktui.widgets.text.fitting import fit
 
@@ -56,6 +57,12 @@ class SparkShape:
 SQUEEZED: Final = SparkShape()
 _RAMPS: Final = {Glyphs.BLOCKS: "▁▂▃▄▅▆▇█", Glyphs.ASCII: "_.-=+*#"}
 _LOWER_BOUND_RAMPS: Final = {Glyphs.BLOCKS: "⣀⣤⣶⣿", Glyphs.ASCII: ",;/%"}
+_PAST_RAMPS: Final = {Glyphs.BLOCKS: "⡀⡄⡆⡇", Glyphs.ASCII: "_:!|"}
+_RAMPS_BY_KIND: Final[Mapping[type, Mapping[Glyphs, str]]] = {
+    LowerBound: _LOWER_BOUND_RAMPS,
+    PastEstimate: _LOWER_BOUND_RAMPS,
+    PastRate: _PAST_RAMPS,
+}
 _GAPS: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: " "}
 _PADDING: Final = " "
 _IDLE_CHARACTERS: Final = frozenset((_PADDING, *_GAPS.values(), *(ramp[0] for ramp in _RAMPS.values())))
@@ -80,7 +87,7 @@ def render_sparkline(
 def _cell_character(value: float | None, highest: float, glyphs: Glyphs) -> str:
     if value is None:
         return _GAPS[glyphs]
-    ramp = (_LOWER_BOUND_RAMPS if isinstance(value, LowerBound) else _RAMPS)[glyphs]
+    ramp = _RAMPS_BY_KIND.get(type(value), _RAMPS)[glyphs]
     return ramp[_level(value, highest, len(ramp) - 1)]
 
 
@@ -162,7 +169,7 @@ def _aggregate(samples: Iterable[float | None], fold: Aggregation) -> float | No
     known = [value for value in samples if value is not None and isfinite(value)]
     if not known:
         return None
-    return derived_from(known, max(known) if fold is Aggregation.MAX else sum(known) / len(known))
+    return of_same_kind(known, max(known) if fold is Aggregation.MAX else sum(known) / len(known))
 
 
 def _level(value: float, highest: float, steps: int) -> int:

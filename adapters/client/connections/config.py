@@ -118,6 +118,8 @@ class ConnectionConfig:
     """Whether changes are only planned. The executor then refuses to apply them."""
     decoder_commands: tuple[DecoderCommand, ...] = ()
     """The programs that decode the records of some topics."""
+    backfills: bool = True
+    """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
 
     def security_for_brokers(self) -> Security:
         """Return the security settings for connections to brokers. Raises ConfigError."""

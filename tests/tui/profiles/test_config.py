@@ -19,6 +19,7 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.actions.commands import BY_NAME, how_to_run
 from ktui.tui.profiles.config import COMMAND_ALIASES, Config, normalize_key_name, read_config
+from ktui.tui.profiles.connection import profile_connection_config
 from ktui.tui.profiles.profile import Profile
 
 
@@ -38,6 +39,11 @@ def profile(file: Path, text: str) -> Profile:
 
 def test_no_file_is_an_empty_configuration(file: Path) -> None:
     assert read_config(file) == Config(file=str(file))
+
+
+def test_the_backfill_is_on_unless_the_profile_turns_it_off(file: Path) -> None:
+    assert profile_connection_config(profile(file, "")).backfills
+    assert not profile_connection_config(profile(file, "backfill = false")).backfills
 
 
 def test_a_profile_says_where_and_what_is_allowed(file: Path) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Awaitable, Mapping
 from dataclasses import replace
 from typing import Any, Final
@@ -147,6 +148,40 @@ def show_keys(target: ConnectionConfig, name: str, *, schema_registry: str | Non
 
         target = replace(target, schema_registry=validate_registry_url(schema_registry))
     run_command(lambda: show_keys(target, name, **given))
+
+
+@topic.command("traffic")
+@click.argument("names", metavar="TOPIC...", nargs=-1, required=True)
+@click.option(
+    "--since",
+    default="1h",
+    show_default=True,
+    metavar="TIME",
+    help="Start this long ago, or at this time (UTC unless it names a zone).",
+)
+@click.option(
+    "--step",
+    "step_s",
+    type=Seconds(min=1, max=_MAX_IDLE_S),
+    metavar="TIME",
+    help="Count messages in steps of this length.  [default: a round length that gives up to 100 steps]",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@csv_option
+@connection_options
+def show_traffic(
+    target: ConnectionConfig, names: tuple[str, ...], *, since: str, step_s: float | None, **given: Any
+) -> None:
+    """Show the past throughput of topics.
+
+    Counts offsets by record timestamp, so the result includes transaction markers and follows the producers' clocks.
+    Steps start at multiples of their length since the epoch. The limit is 20,000 steps.
+    """
+    from ktui.tui.cli.topics.traffic import parse_period, show_traffic
+
+    since_ms, step_ms = parse_period(since, step_s, round(time.time() * 1000))
+    require_address(target)
+    run_command(lambda: show_traffic(target, names, since_ms, step_ms, **given))
 
 
 @topic.command("review")

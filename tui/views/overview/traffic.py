@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic
 from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.past.model import APPLICATIONS
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.lower_bound import LowerBound
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -19,6 +20,7 @@ from ktui.tui.text.chart_data import max_sample_gap_s
 from ktui.tui.text.chart_marks import timeline_markers
 from ktui.tui.text.formats import rate, size, size_with_unit, spaced_rate
 from ktui.tui.text.names import short_name
+from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart
@@ -55,7 +57,7 @@ def message_rate_history(rates: RatesSnapshot, before: Points) -> Points:
 
     While both they and the previous points (`before`) are all zero, return those, so that nothing is redrawn.
     """
-    points = application_history(rates, SPANS_S[-1])
+    points = backfilled_history(rates, APPLICATIONS, application_history(rates, SPANS_S[-1]), SPANS_S[-1])
     return before if before and all(value == 0.0 for _, value in (*before, *points)) else points
 
 

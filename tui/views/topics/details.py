@@ -22,6 +22,7 @@ from ktui.tui.cells.rates import OF_PARTITIONS, RateRenderer, shared_scale_max
 from ktui.tui.lists.partition_health import unhealthy_partition_indexes
 from ktui.tui.text.chart_data import max_sample_gap_s
 from ktui.tui.text.formats import UNKNOWN, counted, first_few, number
+from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.overview.traffic import SPANS_S
@@ -190,7 +191,8 @@ def _consumer_row(consumer: TopicConsumer, topic: str, groups: GroupsSnapshot) -
 
 def _rate_chart_lines(topic: Topic, context: TopicDetailContext, width: int) -> Sequence[Line]:
     """Return a chart of the topic's recent message rate, or no lines if it had no traffic."""
-    points = context.rates.rates.with_lower_bounds.history(topic.name, SPANS_S[-1])
+    live = context.rates.rates.with_lower_bounds.history(topic.name, SPANS_S[-1])
+    points = backfilled_history(context.rates.rates, topic.name, live, SPANS_S[-1])
     known = [at for at, value in points if value is not None]
     if not any(value for _, value in points):
         return ()

@@ -1,0 +1,85 @@
+"""Sends ListOffsets to one broker: one small request at a time, and fewer when its responses slow down."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import defaultdict
+from collections.abc import Sequence
+from math import inf
+from typing import Final
+
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.offsets.search import search_offsets
+from ktui.adapters.client.types import OffsetSearch, OffsetSpec, TopicPartition
+from ktui.adapters.common.errors import AdapterError
+
+MIN_BATCH: Final = 10
+MAX_BATCH: Final = 100
+_FIRST_BATCH: Final = 25
+_BACK_OFF_FROM_S: Final = 0.2
+"""The response time, without the network's share, that suggests reads from disk or a busy broker."""
+_MAX_PAUSE_S: Final = 5.0
+_SLOW_FROM_S: Final = 1.0
+_SLOW_FOR_S: Final = 30.0
+"""How long a broker counts as slow after one slow or missing response."""
+
+
+class PacedBroker:
+    """The only sender of a history's requests to one broker."""
+
+    def __init__(self, pool: BrokerPool, broker: int, timeout_s: float) -> None:
+        self.id = broker
+        self.batch_size = _FIRST_BATCH
+        """The number of partitions that the next search by timestamp may have."""
+        self._pool = pool
+        self._timeout_s = timeout_s
+        self._request: asyncio.Task[OffsetSearch | AdapterError] | None = None
+        self._paused_until = self._slow_until = -inf
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether a recent response was slow, or any of the pool's requests to the broker are timing out."""
+        return time.monotonic() < self._slow_until or self._pool.silence_s(self.id) > 0
+
+    async def search(self, partitions: Sequence[TopicPartition], at: int) -> OffsetSearch:
+        """Look up a timestamp or an `OffsetSpec`, after any pause. Raises AdapterError."""
+        # The broker keeps working on a request whose caller was cancelled.
+        if self._request is not None and not self._request.done():
+            await asyncio.shield(self._request)
+        if (pause_s := self._paused_until - time.monotonic()) > 0:
+            await asyncio.sleep(pause_s)
+        self._request = asyncio.create_task(self._send(partitions, at))
+        result = await asyncio.shield(self._request)
+        if isinstance(result, AdapterError):
+            raise result
+        return result
+
+    async def _send(self, partitions: Sequence[TopicPartition], at: int) -> OffsetSearch | AdapterError:
+        by_topic: defaultdict[str, list[int]] = defaultdict(list)
+        for topic, index in partitions:
+            by_topic[topic].append(index)
+        search = OffsetSearch(defaultdict(dict), {})
+        try:
+            link = self._pool.link(self.id, Lane.BULK, timeout_s=self._timeout_s)
+            await link.versions()  # Connecting is not part of the response time.
+            sent_at = time.monotonic()
+            await search_offsets(link, by_topic, at, search)
+        except AdapterError as error:
+            self.batch_size, self._slow_until = MIN_BATCH, time.monotonic() + _SLOW_FOR_S
+            return error
+        elapsed_s = time.monotonic() - sent_at
+        if elapsed_s >= _SLOW_FROM_S:
+            self._slow_until = time.monotonic() + _SLOW_FOR_S
+        if not isinstance(at, OffsetSpec):
+            self._adapt(elapsed_s - (self._pool.round_trip_s(self.id) or 0.0))
+        return search
+
+    def _adapt(self, busy_s: float) -> None:
+        """Grow the requests while they are quick. Otherwise halve them, and leave the broker as long to rest."""
+        if busy_s < _BACK_OFF_FROM_S:
+            self.batch_size = min(MAX_BATCH, self.batch_size * 3 // 2)
+        else:
+            self.batch_size = max(MIN_BATCH, self.batch_size // 2)
+            self._paused_until = time.monotonic() + min(_MAX_PAUSE_S, busy_s)

@@ -1,0 +1,40 @@
+"""The period and the text output of `ktui topic traffic`."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import click
+import pytest
+
+from ktui.adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
+from ktui.tui.cli.topics.traffic import _text_lines, parse_period
+
+NOW_MS: Final = 1_800_000_000_000
+
+
+@pytest.mark.parametrize(
+    ("since", "step_s", "length_s", "step_ms"),
+    [("1h", None, 3_600, 60_000), ("1d", None, 86_400, 900_000), ("7d", 60, 604_800, 60_000)],
+)
+def test_periods(since: str, step_s: float | None, length_s: int, step_ms: int) -> None:
+    assert parse_period(since, step_s, NOW_MS) == (NOW_MS - 1000 * length_s, step_ms)
+
+
+@pytest.mark.parametrize(
+    ("since", "step_s"), [("soon", None), ("2099-01-01", None), ("now", None), ("1d", 1)]
+)
+def test_invalid_and_oversized_periods_are_refused(since: str, step_s: float | None) -> None:
+    with pytest.raises(click.UsageError, match="--since"):
+        parse_period(since, step_s, NOW_MS)
+
+
+def test_unknown_estimated_silent_and_exact_steps_look_different(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KTUI_ASCII", "1")
+    counts = [(None, Doubt.DELETED), (60, Doubt.DELETED), (0, Doubt.NONE), (120, Doubt.NONE)]
+    steps = tuple(TrafficStep(60_000 * n, 60_000 * (n + 1), *count) for n, count in enumerate(counts))
+    lines = list(_text_lines("orders", TrafficSeries(steps, Doubt.DELETED), 60_000))
+    assert "180 messages" in lines[0]
+    assert "2.0 at 1970-01-01 00:03:00" in lines[1]
+    baseline = next(line for line in lines if line.startswith("0 "))
+    assert "".join(dict.fromkeys(baseline[2:])) == "?/_#"

@@ -1,0 +1,89 @@
+"""The past in a topic's chart, and the automatic backfill of the Overview chart and the sparklines."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any, Final
+
+import pytest
+
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.past_rate import PastRate
+from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.cells.rates import sparkline_samples
+from tests.adapters.rates.past.logs import FakeLogs
+from tests.tui.builders import NOW, kraft, topic
+from tests.tui.harness import console
+from tests.tui.made_up_rates import rates
+
+NOW_MS: Final = round(1000 * NOW)
+LIVE: Final = rates({"orders": (5.0, 5.0), CLUSTER: (5.0, 5.0)})
+
+
+def brokers() -> FakeLogs:
+    """Return a log with a burst of 2,700 records two hours ago, and two per second in the last ten minutes."""
+    return FakeLogs(orders=[[*[NOW_MS - 7_200_000] * 2_700, *range(NOW_MS - 600_000, NOW_MS, 500)]])
+
+
+def open_console(logs: FakeLogs, partitions: int = 1, **settings: Any) -> Any:
+    return console(kraft([topic("orders", partitions)]), cluster=SimpleNamespace(pool=logs), **settings)
+
+
+async def test_the_cursor_finds_a_past_burst_and_opens_its_records() -> None:
+    async with open_console(brokers(), first_screen="topics") as ui:
+        await ui.press("c", "]", "]", "]")
+        assert "[1 week]" in ui.text
+        await ui.press("[")
+        await ui.until(lambda: "by record timestamp" in ui.text and "Reading" not in ui.text)
+        await ui.press("up")
+        assert "12:00:00 UTC +15m  orders 3.0 msg/s" in ui.text
+        assert "▲" in ui.text
+        await ui.press("right")
+        assert "12:15:00 UTC +15m  orders 0 msg/s" in ui.text
+        await ui.press("left", "enter")
+        assert ui.app.page_stack.here == Location(ScreenName.TAIL, "orders", None, "2026-11-23T12:00:00.000Z")
+
+
+async def test_a_removed_period_is_unknown_at_the_cursor() -> None:
+    logs = brokers()
+    logs.firsts["orders", 0] = 3_890
+    async with open_console(logs, first_screen="topics") as ui:
+        await ui.press("c")
+        await ui.until(lambda: "Retention" in ui.text)
+        await ui.press("left")
+        assert "orders ~2.0 msg/s" in ui.text
+        await ui.press("left")
+        assert "orders unknown" in ui.text
+
+
+async def test_leaving_the_chart_cancels_its_query() -> None:
+    logs = brokers()
+    logs.delays_s[1] = 3_600
+    async with open_console(logs, first_screen="topics") as ui:
+        await ui.press("c")
+        assert "Reading the past: 0%" in ui.text
+        request = ui.app.pages.view._past._request
+        await ui.press("escape")
+        assert request.cancelled()
+
+
+async def test_the_backfill_is_drawn_but_never_enters_the_cluster_state() -> None:
+    logs = brokers()
+    async with open_console(logs, backfills=True) as ui:
+        state = ui.app.state
+        assert state.past_traffic._request is None
+        await ui.move(LIVE, 0)
+        await ui.until(state.past_traffic._request.done)
+        await ui.move(rates(LIVE.samples, revision=2))
+        await ui.until(lambda: "⡇" * 60 in ui.text)
+        assert sparkline_samples(state.rates, "orders", 8) == (*[PastRate(2.0)] * 6, 5.0, 5.0)
+        assert state.rates.history("orders", 300) == LIVE.history("orders", 300)
+        assert state.picture.rates.past is None
+        assert min(at_ms for _, _, at_ms in logs.lookups) == NOW_MS - 300_000
+
+
+@pytest.mark.parametrize(("partitions", "backfills"), [(1, False), (1_501, True)])
+async def test_no_backfill_if_it_is_off_or_the_cluster_is_large(partitions: int, backfills: bool) -> None:
+    async with open_console(brokers(), partitions, backfills=backfills) as ui:
+        await ui.move(LIVE)
+        assert ui.app.state.past_traffic._request is None

@@ -1,0 +1,94 @@
+"""The console's access to past traffic: the queries of charts, and the automatic backfill."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from concurrent.futures import Future
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.rates.past.model import PastTraffic
+from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
+from ktui.tui.console.feed import FeedPort
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.rates.past.history import Report, TrafficHistory, TrafficQuery
+
+MAX_BACKFILLED_PARTITIONS: Final = 1_500
+"""The size up to which the budget of lookups gives every partition at least its average."""
+
+
+class PastTrafficSource:
+    """The owner of a console's `TrafficHistory`, which lives on the feed's thread."""
+
+    def __init__(self, feed: FeedPort, *, backfills: bool) -> None:
+        self._feed = feed
+        self._is_backfill_due = backfills
+        self._history: TrafficHistory | None = None
+        self._request: Future[PastTraffic] | None = None
+        self._backfill: PastTraffic | None = None
+        self._cluster_id: str | None = None
+        self._live = self._joined = EMPTY_RATES
+
+    def read(
+        self, query: Callable[[], TrafficQuery], live: RatesSnapshot, report: Report
+    ) -> Future[PastTraffic]:
+        """Build and run a query on the feed's thread, where `report` gets each result. The future can be cancelled."""
+
+        async def run(cluster: LiveCluster) -> PastTraffic:
+            from ktui.adapters.rates.past.history import TrafficHistory
+
+            self._history = self._history or TrafficHistory(cluster.pool)
+            wanted = query()
+            active = {topic.name for topic in wanted.topics if live.per_s(topic.name)}
+            report(result := await self._history.read(replace(wanted, active_topics=active), report))
+            return result
+
+        return self._feed.submit(run)
+
+    def backfill_if_due(self, state: ClusterState, now_ms: int) -> None:
+        """Start the backfill of a small cluster once the first rates are on screen, so that it delays nothing."""
+        snapshot = state.snapshot
+        if not self._is_backfill_due or state.rates.with_lower_bounds.per_s(CLUSTER) is None:
+            return
+        self._is_backfill_due, self._cluster_id = False, snapshot.cluster_id
+        # Servers that only speak Kafka's protocol often keep their logs in object storage, without saying so.
+        if snapshot.topics.partition_count <= MAX_BACKFILLED_PARTITIONS and not snapshot.is_compatible_server:
+            self._request = self.read(lambda: _backfill_query(snapshot, now_ms), state.rates, self._store)
+            self._request.add_done_callback(_log_unexpected_error)
+
+    def stop(self) -> None:
+        """Cancel the backfill if it is still running."""
+        if self._request is not None:
+            self._request.cancel()
+
+    def displayed_rates(self, state: ClusterState) -> RatesSnapshot:
+        """Return a state's rates, with the backfill that was known when they were first displayed."""
+        if state.rates is not self._live:
+            self._live = self._joined = state.rates
+            if self._backfill is not None and state.snapshot.cluster_id == self._cluster_id:
+                self._joined = replace(state.rates, past=self._backfill)
+        return self._joined
+
+    def _store(self, past: PastTraffic) -> None:
+        """Keep the series that had traffic. A flat line would only make an idle screen redraw."""
+        active = {key: one for key, one in past.series.items() if any(step.messages for step in one.steps)}
+        self._backfill = replace(past, series=active) if active else None
+
+
+def _backfill_query(snapshot: ClusterSnapshot, now_ms: int) -> TrafficQuery:
+    from ktui.adapters.rates.past.backfill import backfill_query
+
+    return backfill_query(snapshot, now_ms)
+
+
+def _log_unexpected_error(request: Future[PastTraffic]) -> None:
+    from ktui.tui.tty.unexpected_errors import log_unexpected_error
+
+    if not request.cancelled() and (error := request.exception()) and not isinstance(error, AdapterError):
+        log_unexpected_error(error, "the backfill")
