@@ -12,20 +12,19 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.rates.past.time_index import TimeIndex
 from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 _RESPONSE_TIMEOUT_S: Final = 5.0
-_NO_LATER_RECORD: Final = -1
-"""The offset that ListOffsets returns if no record is at or after the timestamp."""
 
 
 @method_aliases(ask="fetch")
 class PastEnds:
     """A cache of the end offsets that partitions had at past times.
 
-    Each timestamp costs one request to each leader and is never requested twice. The offsets of failed leaders
-    stay unknown.
+    Each timestamp costs at most one request to each leader, which omits idle partitions. The offsets of failed
+    leaders stay unknown.
     """
 
     def __init__(self, pool: BrokerPool, topics: TopicMap, keys: Iterable[TopicPartition]) -> None:
@@ -33,8 +32,7 @@ class PastEnds:
         wanted = set(keys)
         self._leaders = LeaderMap(filter(None, map(topics.get, {name for name, _ in wanted})))
         self._partitions = sorted(key for key in wanted if self._leaders.leader(key) != NO_LEADER)
-        self._first: dict[TopicPartition, int] = {}
-        self._last: dict[TopicPartition, int] = {}
+        self._indexes: dict[TopicPartition, TimeIndex] = {}
         self._found: dict[int, dict[TopicPartition, int]] = {}
         self._errors: dict[int, str] = {}
         self.asked = 0
@@ -51,11 +49,11 @@ class PastEnds:
 
     def first(self, key: TopicPartition) -> int:
         """Return the current start offset of a partition whose end offset is known for some time."""
-        return self._first[key]
+        return self._indexes[key].first
 
     def last(self, key: TopicPartition) -> int | None:
         """Return the current end offset, regardless of record timestamps, or None if it is unknown."""
-        return self._last.get(key) if key in self._first else None
+        return self._indexes[key].end if key in self._indexes else None
 
     async def fetch(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
         """Fetch and cache the end offsets at these times, in milliseconds since the epoch. `keys` limits the
@@ -67,19 +65,34 @@ class PastEnds:
         if not wanted:
             return
         partitions = [key for key in self._partitions if keys is None or key in keys]
-        new = [key for key in partitions if key not in self._last]
+        new = [key for key in partitions if key not in self._indexes]
         for key, offsets in self._collect_values(
             await self._client.offset_ranges(new, self._leaders)
         ).items():
-            self._first[key], self._last[key] = offsets.first, offsets.end
+            self._indexes[key] = TimeIndex(offsets.first, offsets.end)
         # A partition that fails is not queried again in this call, so a silent broker costs one timeout.
-        partitions = [key for key in partitions if key in self._last]
+        partitions = [key for key in partitions if key in self._indexes]
         for at_ms in wanted:
-            self.asked += len(partitions)
-            found = self._collect_values(await self._client.list_offsets(partitions, at_ms, self._leaders))
-            for key, offset in found.items():
-                self._store_end(at_ms, key, offset)
-            partitions = list(found)
+            await self._look_up(
+                [key for key in partitions if self._indexes[key].offset_at(at_ms) is None], at_ms
+            )
+            ends = {
+                key: end for key in partitions if (end := self._indexes[key].offset_at(at_ms)) is not None
+            }
+            self._found[at_ms] = {
+                key: end for key, end in ends.items() if not self._indexes[key].follows_deletion(end)
+            }
+            partitions = list(ends)
+
+    async def _look_up(self, keys: Sequence[TopicPartition], at_ms: int) -> None:
+        """Add the first record at or after a time to the index of each partition that responds."""
+        self.asked += len(keys)
+        by_topic: dict[str, list[int]] = {}
+        for topic, partition in keys:
+            by_topic.setdefault(topic, []).append(partition)
+        found, errors = await self._client.search_offsets(by_topic, at_ms, self._leaders)
+        for key in self._collect_values({key: errors.get(key) for key in keys}):
+            self._indexes[key].add(at_ms, found[key[0]].get(key[1]))
 
     def _collect_values(self, results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
         """Return the successful results, and record the errors of the leaders that failed."""
@@ -87,13 +100,3 @@ class PastEnds:
             if not isinstance(error, RequestError):
                 self._errors[leader] = str(error)
         return known_values(results)
-
-    def _store_end(self, at_ms: int, key: TopicPartition, offset: int) -> None:
-        """Cache a partition's end offset at a given time, unless retention has made the lookup unreliable."""
-        first, last = self._first.get(key), self._last.get(key)
-        if first is None or last is None:
-            return
-        end = last if offset == _NO_LATER_RECORD else offset
-        # Records that retention has deleted may have been newer than the timestamp.
-        if end > first or not first:
-            self._found[at_ms][key] = end

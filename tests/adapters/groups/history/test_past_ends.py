@@ -1,0 +1,22 @@
+"""The end offsets of partitions at past times."""
+
+from __future__ import annotations
+
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.history.past_ends import PastEnds
+from tests.adapters.rates.past.logs import FakeLogs
+from tests.tui.builders import topic
+
+
+async def test_an_idle_partition_is_searched_once_and_a_deleted_period_is_unknown() -> None:
+    logs = FakeLogs(orders=[[5, 15, 25], [5], [5, 15, 25]])
+    logs.firsts["orders", 2] = 1
+    keys = [("orders", index) for index in range(3)]
+    ends = PastEnds(logs, TopicMap.of([topic("orders", 3)]), keys)  # type: ignore[arg-type]
+    await ends.fetch([10, 20, 30])
+    assert [[ends.at(at).get(key) for at in (10, 20, 30)] for key in keys] == [
+        [1, 2, 3],
+        [1, 1, 1],
+        [None, 2, 3],
+    ]
+    assert ends.asked == len(logs.lookups) == 7
