@@ -75,7 +75,10 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     columns = _column_means(data, start, cell_s / 2, 2 * cells)
     newest = round(cells * HIGHLIGHTED_FRACTION)
     labels = {round((1 - mark / scale[-1]) * (rows - 1)): data.number(mark) for mark in scale}
-    tones = [Tone.PAST] * (cells - newest) + [Tone.ACCENT] * newest
+    tones = [
+        Tone.PAST if cell < cells - newest or isinstance(value, PastRate) else Tone.ACCENT
+        for cell, value in enumerate(columns[::2])
+    ]
     marks = markers_between((*data.happened, *outliers), start, end, cells)
     event_labels = place_labels(marks, cells, rows)
     first_at = start if data.is_fixed else next((at for at, value in data.points if value is not None), end)

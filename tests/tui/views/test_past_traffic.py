@@ -76,6 +76,7 @@ async def test_the_backfill_is_drawn_but_never_enters_the_cluster_state() -> Non
         await ui.until(state.past_traffic._request.done)
         await ui.move(rates(LIVE.samples, revision=2))
         await ui.until(lambda: "⡇" * 60 in ui.text)
+        assert "⡇ past" in ui.text
         assert sparkline_samples(state.rates, "orders", 8) == (*[PastRate(2.0)] * 6, 5.0, 5.0)
         assert state.rates.history("orders", 300) == LIVE.history("orders", 300)
         assert state.picture.rates.past is None

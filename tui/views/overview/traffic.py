@@ -11,6 +11,7 @@ from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.past.model import APPLICATIONS
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.lower_bound import LowerBound
+from ktui.past_rate import PastEstimate, PastRate
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import SparkWidths, shared_scale_max, sparkline_samples
@@ -74,15 +75,25 @@ def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     notes += [f"+{rate(internal)} internal"] if internal else []
     current_rate = TextRun(f"  {spaced_rate(by_applications)}", Tone.KEY)
     note_text = "   ".join(filter(None, notes))
+    room = width - text_width(name.text + current_rate.text) - _TITLE_PADDING
     if isinstance(by_applications, LowerBound):
-        room = width - text_width(name.text + current_rate.text) - _TITLE_PADDING
         note_text = _unmeasured_note(rates, room)
+    elif text_width(with_legend := f"{_past_legend(facts.curve)}   {note_text}".strip()) <= room:
+        note_text = with_legend
     lines: Sequence[Line] = ((TextRun(_no_traffic_message(rates), Tone.MUTED),),)
     if any(value for _, value in facts.curve):
         lines = area_chart(_chart_data(facts), width, rows, facts.glyphs)
     shown = tuple(PanelRow(line) for line in lines)
     return Panel(
         (name, current_rate), (TextRun(note_text, Tone.MUTED),) if note_text else (), shown, RowLink(CHART)
+    )
+
+
+def _past_legend(curve: Points) -> str:
+    """Explain the backfilled part of the chart, if it has one."""
+    kinds = {type(value) for _, value in curve if value}
+    return (
+        "░ past, estimated" if PastEstimate in kinds else "⡇ past, by timestamp" if PastRate in kinds else ""
     )
 
 
