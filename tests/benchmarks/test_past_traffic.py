@@ -115,7 +115,9 @@ def first_row_ratio(servers: str, row: str, directory: Path) -> float:
         ) as terminal:
             return terminal.wait_for(row, 120, since=terminal.started_at)
 
-    return statistics.median(seconds("true") / seconds("false") for _ in range(ROUNDS))
+    # The order is symmetric, because the broker gets faster as it warms up.
+    rounds = [list(map(seconds, ("true", "false", "false", "true"))) for _ in range(ROUNDS)]
+    return statistics.median((first + last) / sum(without) for first, *without, last in rounds)
 
 
 def test_the_first_row_of_200_topics_is_not_delayed(servers: str, tmp_path: Path, report: Report) -> None:
