@@ -10,6 +10,7 @@ import os
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from itertools import cycle
 from pathlib import Path
 from typing import Any, Final
 
@@ -36,6 +37,7 @@ from ktui.adapters.sandbox.layout import (
     without_zookeeper,
 )
 from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.metrics_agents import AGENT_RELEASES, metrics_url
 from ktui.adapters.sandbox.nodes import faults, processes
 from ktui.adapters.sandbox.nodes.guardian import GuardianPipe
 from ktui.adapters.sandbox.nodes.lock_files import locked
@@ -130,6 +132,7 @@ class Sandbox:
         )
         with self._lock():
             state = self._add_missing_workers(self._reconcile_state(load_state(self._data_dir)))
+            state = state and self._with_metrics(state)
             before = self.status()
             if before.is_fully_running and not before.is_orphaned:
                 return replace(before, was_running=True)
@@ -160,7 +163,7 @@ class Sandbox:
             self._guard = None
 
     def inject_fault(self, action: FaultAction, name: str) -> SandboxStatus:
-        """Kill, hang, resume, stop or restart the named node, and return the status once that is done."""
+        """Kill, hang, slow, resume, stop or restart the named node, and return the status once that is done."""
         with self._lock():
             node = faults.find_node(self._require_state(), name)
             match action:
@@ -168,6 +171,8 @@ class Sandbox:
                     faults.kill(node)
                 case FaultAction.HANG:
                     faults.hang(node)
+                case FaultAction.SLOW:
+                    self._save_node(replace(node, staller=faults.slow(node)))
                 case FaultAction.RESUME:
                     faults.resume(node)
                 case FaultAction.STOP:
@@ -299,6 +304,7 @@ class Sandbox:
             controllers=self._spec.coordinators,
             kafka_version=exact_version(self._spec.kafka_version or state.kafka_version),
             release_version=self._spec.release_version or state.release_version,
+            metrics_agents=(),
         )
         properties: dict[str, Any] = {name: dict(getattr(requested, name)) for name in _PROPERTY_FIELDS}
         if replace(existing, connect_workers=requested.connect_workers, **properties) != requested:
@@ -327,6 +333,19 @@ class Sandbox:
             save_state(self._data_dir, state)
         return state
 
+    def _with_metrics(self, state: SandboxState) -> SandboxState:
+        """Return the state with the requested metrics agents. Raises SandboxError if a running broker lacks its own."""
+        for node, agent in zip(state.nodes_with_role(Role.BROKER), cycle(self._spec.metrics_agents)):
+            if node.metrics_agent is agent:
+                continue
+            if faults.node_process_state(node) is not ProcessState.GONE:
+                raise SandboxError(
+                    f"{node.name} is running without {agent}; stop the sandbox first with `ktui sandbox down`"
+                )
+            port = node.metrics_port or claim_ports(self._data_dir, 1, keeps=True)[0]
+            state = state.with_node(replace(node, metrics_agent=agent, metrics_port=port))
+        return state
+
     def _kill_stray_servers(self, state: SandboxState | None) -> None:
         """Kill the servers that were started for this data directory but are not listed in `state`."""
         known = {node.process for node in state.nodes} if state else set()
@@ -353,6 +372,8 @@ class Sandbox:
         for attempt in range(_MAX_PORT_ATTEMPTS):
             if state is None:
                 state = new_state(self._spec, claim_ports(self._data_dir, ports_needed(self._spec)))
+                save_state(self._data_dir, state)  # Ports stay reserved only for a sandbox with a state file.
+                state = self._with_metrics(state)
             if is_first_owner:
                 state = replace(state, owner=self._guard.owner if self._guard else None)
             save_state(self._data_dir, state)
@@ -401,7 +422,8 @@ class Sandbox:
             return server
 
         def ensure_running(node: Node) -> StartedServer:
-            """Start the node if it has no process, or resume it if it is suspended."""
+            """Start the node if it has no process, or resume it if it is suspended or slow."""
+            faults.end_slowness(node)
             match faults.node_process_state(node):
                 case ProcessState.GONE:
                     return start(node)
@@ -461,7 +483,11 @@ class Sandbox:
         return runtime
 
     def _runtime_for(self, node: Node, runtime: Runtime) -> Runtime:
-        """Return the runtime with the jars of the node's own Kafka version, if it has one."""
+        """Return the runtime with the jars of the node's metrics agent and own Kafka version, if it has them."""
+        if node.metrics_agent is not None:
+            runtime = replace(
+                runtime, metrics_jars=class_path(AGENT_RELEASES[node.metrics_agent], self._progress)
+            )
         if node.kafka_version is None:
             return runtime
         return replace(runtime, class_path=class_path(release_name(node.kafka_version), self._progress))
@@ -551,11 +577,14 @@ def _inspect_node(node: Node) -> NodeStatus:
         pid=node.process.pid if node.process and life is not ProcessState.GONE else None,
         state=_node_state(node, life),
         controller_port=node.controller_port,
+        metrics_url=metrics_url(node),
     )
 
 
 def _node_state(node: Node, life: ProcessState) -> NodeState:
     """Map a process state to a node state. A node without a process counts as killed if it should be running."""
+    if life is not ProcessState.GONE and faults.is_slow(node):
+        return NodeState.SLOW
     match life:
         case ProcessState.RUNNING:
             return NodeState.RUNNING

@@ -11,6 +11,7 @@ from typing import Final
 from ktui.adapters.sandbox.artifacts.class_archives import archive_flags
 from ktui.adapters.sandbox.artifacts.java import Java
 from ktui.adapters.sandbox.layout import config_file, log_file, node_temp_dir
+from ktui.adapters.sandbox.metrics_agents import agent_flags
 from ktui.adapters.sandbox.nodes.processes import AFTER_MARKER, MARKER
 from ktui.adapters.sandbox.spec import Role, SandboxMode
 from ktui.adapters.sandbox.state import Node
@@ -55,6 +56,7 @@ class Runtime:
     class_path: Sequence[Path]
     connect_jars: Sequence[Path] = ()
     """The class path of Kafka Connect, if the sandbox has workers."""
+    metrics_jars: Sequence[Path] = ()
 
 
 def server_command(runtime: Runtime, data_dir: Path, node: Node, *, may_record: bool = False) -> list[str]:
@@ -69,11 +71,15 @@ def server_command(runtime: Runtime, data_dir: Path, node: Node, *, may_record: 
         *(_FAST_ZOOKEEPER_FLAGS if node.role is Role.ZOOKEEPER else ()),
     )
     recipe = [*java_command(runtime, *common_flags), node.role]
+    # Java records no archive while an agent is loaded. An existing one stays valid when jars are appended.
+    may_record = may_record and not runtime.metrics_jars
+    runtime = replace(runtime, class_path=(*runtime.class_path, *runtime.metrics_jars))
     return [
         *java_command(
             runtime,
             *common_flags,
             *archive_flags(runtime.java, recipe, temporary, may_record=may_record),
+            *agent_flags(node, runtime.metrics_jars),
             f"-XX:ErrorFile={log_file(data_dir, node).with_suffix('.crash')}",
             f"-Djava.io.tmpdir={temporary}",
             f"{MARKER}{data_dir}",

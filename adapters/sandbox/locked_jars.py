@@ -28,6 +28,7 @@ class LockedJar:
     artifact: str
     version: str
     sha256: str
+    classifier: str = ""
 
     @property
     def coordinate(self) -> str:
@@ -38,7 +39,8 @@ class LockedJar:
     def path(self) -> PurePosixPath:
         """Return the jar's relative path in a Maven repository."""
         directory = PurePosixPath(*self.group.split("."), self.artifact, self.version)
-        return directory / f"{self.artifact}-{self.version}.jar"
+        suffix = f"-{self.classifier}" if self.classifier else ""
+        return directory / f"{self.artifact}-{self.version}{suffix}.jar"
 
     def is_at(self, path: Path) -> bool:
         """Return whether the file at `path` exists and has this jar's checksum."""
@@ -61,6 +63,6 @@ def parse_lock_file(text: str) -> tuple[LockedJar, ...]:
 
 
 def _parse_jar(coordinate: str, sha256: str) -> LockedJar:
-    """Create a `LockedJar` from a `group:artifact:version` coordinate and a checksum."""
-    group, artifact, version = coordinate.split(":")
-    return LockedJar(group, artifact, version, sha256)
+    """Create a `LockedJar` from a `group:artifact:version[:classifier]` coordinate and a checksum."""
+    group, artifact, version, *classifier = coordinate.split(":")
+    return LockedJar(group, artifact, version, sha256, *classifier)

@@ -10,6 +10,7 @@ from typing import Final
 from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.layout import controller_servers, is_quorum_dynamic, node_data_dir, role_addresses
 from ktui.adapters.sandbox.listeners import LISTENERS, authorizer_settings, listener_ports, listener_settings
+from ktui.adapters.sandbox.metrics_agents import reporter_settings
 from ktui.adapters.sandbox.spec import HOST, Role, SandboxSecurity
 from ktui.adapters.sandbox.state import Node, SandboxState
 
@@ -81,6 +82,7 @@ def server_properties(
     if node.role is Role.BROKER:
         settings["broker.rack"] = f"r{(node.id - 1) % 3 + 1}"
         settings |= listener_settings(data_dir, state, passwords)
+        settings |= reporter_settings(node)
     return properties_text(
         {**{name: str(value) for name, value in settings.items()}, **state.overrides(node)}
     )

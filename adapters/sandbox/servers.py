@@ -13,7 +13,7 @@ from ktui.adapters.sandbox.artifacts.class_archives import cache_recorded_archiv
 from ktui.adapters.sandbox.errors import NodeFailedError
 from ktui.adapters.sandbox.launch import Runtime, server_command, server_environment
 from ktui.adapters.sandbox.layout import log_file, node_temp_dir
-from ktui.adapters.sandbox.nodes import processes
+from ktui.adapters.sandbox.nodes import faults, processes
 from ktui.adapters.sandbox.nodes.log_excerpts import error_excerpt, log_size, read_log_tail
 from ktui.adapters.sandbox.nodes.processes import ProcessState
 from ktui.adapters.sandbox.nodes.readiness import (
@@ -127,7 +127,8 @@ def stop_together(data_dir: Path, nodes: Sequence[Node], grace_s: float = _STOP_
     grace period.
     """
     running = [(node, node.process) for node in nodes if node.process]
-    for _, process in running:
+    for node, process in running:
+        faults.end_slowness(node)
         if processes.process_state(process) is ProcessState.SUSPENDED:
             processes.kill(process)
         else:

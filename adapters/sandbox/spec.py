@@ -42,6 +42,7 @@ class NodeState(StrEnum):
     STOPPED = "stopped"
     KILLED = "killed"
     HUNG = "hung"
+    SLOW = "slow"
 
 
 class FaultAction(StrEnum):
@@ -52,6 +53,15 @@ class FaultAction(StrEnum):
     RESUME = "resume"
     RESTART = "restart"
     STOP = "stop"
+    SLOW = "slow"
+
+
+class MetricsAgent(StrEnum):
+    """A program that serves a broker's metrics over HTTP."""
+
+    JMX_EXPORTER = "jmx-exporter"
+    JOLOKIA = "jolokia"
+    STRIMZI = "strimzi"
 
 
 class SandboxSecurity(StrEnum):
@@ -86,6 +96,8 @@ class SandboxSpec:
     """The server properties of KRaft controllers only, including combined nodes. They override `properties`."""
     release_version: str | None = None
     """The release whose feature levels new KRaft storage is formatted with. None means the Kafka version's own."""
+    metrics_agents: tuple[MetricsAgent, ...] = ()
+    """The agents to assign to the brokers in turn. If it is empty, existing brokers keep theirs."""
 
     @property
     def coordinators(self) -> int:
@@ -111,6 +123,7 @@ class NodeStatus:
     state: NodeState
     controller_port: int | None = None
     """The controller listener of a combined node."""
+    metrics_url: str | None = None
 
 
 @frozen
@@ -150,6 +163,11 @@ class SandboxStatus:
     def is_running(self) -> bool:
         """Return whether any node has a process."""
         return any(node.pid is not None for node in self.nodes)
+
+    @property
+    def broker_metrics(self) -> str:
+        """Return the metrics endpoints as `ID=URL,ID=URL`, or an empty string if there are none."""
+        return ",".join(f"{node.id}={node.metrics_url}" for node in self.nodes if node.metrics_url)
 
     @property
     def broker_count(self) -> int:

@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.spec import Role, SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.adapters.sandbox.spec import MetricsAgent, Role, SandboxMode, SandboxSecurity, SandboxSpec
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -52,6 +52,10 @@ class Node:
     """Whether this broker of a migrating ZooKeeper cluster already runs in KRaft mode."""
     kafka_version: str | None = None
     """The node's own Kafka version during a rolling upgrade, or None if it runs the sandbox's version."""
+    metrics_agent: MetricsAgent | None = None
+    metrics_port: int | None = None
+    staller: ProcessIdentity | None = None
+    """The helper process of the last `slow` fault, which may have ended."""
 
     @property
     def is_first(self) -> bool:
@@ -192,6 +196,9 @@ def _parse_node(raw: dict[str, Any]) -> Node:
         is_wanted=raw["is_wanted"],
         is_migrated=raw.get("is_migrated", False),
         kafka_version=raw.get("kafka_version"),
+        metrics_agent=MetricsAgent(raw["metrics_agent"]) if raw.get("metrics_agent") else None,
+        metrics_port=raw.get("metrics_port"),
+        staller=_parse_process(raw.get("staller")),
     )
 
 

@@ -13,6 +13,7 @@ from ktui.tui.application.replay_switch import run_with_replays
 from ktui.tui.cli.cluster_switcher import ClusterSwitcher
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.exits import ExitCode, print_error, report_internal_error
+from ktui.tui.cli.metrics_option import with_metrics
 from ktui.tui.cli.options import has_address, pop_connection_options, prepare_target, require_address
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.tty import terminal
@@ -49,7 +50,7 @@ def console(given: dict[str, Any]) -> int:
 
         target = replace(target, schema_registry=validate_registry_url(given["schema_registry"]))
     return run_console(
-        with_connect(target, given.get("connect")),
+        with_metrics(with_connect(target, given.get("connect")), given.get("broker_metrics")),
         screen=given.get("screen"),
         topic=given.get("topic"),
         is_utc=bool(given.get("utc")),
@@ -64,10 +65,11 @@ def open_console(
     bootstrap_controllers: str | None,
     zookeeper: str | None,
     kafka_connect: str | None = None,
+    broker_metrics: str | None = None,
 ) -> int:
     """Run the console on a sandbox, given only its addresses, and return the exit code."""
     target = target_from_addresses(bootstrap_servers, bootstrap_controllers, zookeeper)
-    return run_console(with_connect(target, kafka_connect), name="sandbox")
+    return run_console(with_metrics(with_connect(target, kafka_connect), broker_metrics), name="sandbox")
 
 
 def target_from_addresses(

@@ -18,6 +18,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.gc_tuning import collect_rarely, collect_with_short_pauses
 from ktui.tui.cli.exits import exit_code_for, exit_process, print_error, report_internal_error
 from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, CommandGroup, write_section
+from ktui.tui.cli.metrics_option import metrics_option
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
 from ktui.tui.cli.repeated_options import FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
 from ktui.tui.cli.screens import SCREENS
@@ -26,11 +27,13 @@ _CONSOLE_OPTIONS: Final = (
     click.option("--screen", type=click.Choice(SCREENS), help="Start on this screen."),
     click.option("--topic", metavar="TOPIC", help="Start on this topic."),
     *VIEWING_OPTIONS,
+    metrics_option,
     ascii_option,
 )
 
 _FORWARDED_OPTIONS: Final = {
     "screen": "--screen", "schema_registry": "--schema-registry", "connect": "--kafka-connect", "utc": "--utc",
+    "broker_metrics": "--broker-metrics",
     "topic": "--topic",
 }  # fmt: skip
 """The flags of the console options that are forwarded to a subcommand. Connection options are passed separately."""
@@ -96,6 +99,7 @@ class LazyGroup(CommandGroup):
             "--topic",
             "--schema-registry",
             "--kafka-connect",
+            "--broker-metrics",
             "--utc",
             "--ascii",
         ),

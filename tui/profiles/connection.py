@@ -39,6 +39,7 @@ def profile_connection_config(profile: Profile) -> ConnectionConfig:
         protected_topics=profile.protected_topics,
         traffic_bytes_per_s=profile.traffic_bytes_per_s,
         metrics_urls=profile.metrics_urls,
+        metrics_template=profile.metrics_template,
         schema_registry=profile.schema_registry,
         schema_files=profile.schema_files,
         decoder_commands=profile.decoder_commands,

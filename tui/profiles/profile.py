@@ -16,6 +16,7 @@ from ktui.adapters.common.data_formats import (
 )
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.common.metrics_urls import check_template
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
@@ -86,6 +87,7 @@ class Profile:
     """The programs that decode the records of some topics."""
     backfills: bool = True
     """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
+    metrics_template: str | None = field(default=None, repr=False)
 
     def security(self) -> Security | None:
         """Return the TLS and SASL settings from the `client` table, or None if there is no such table.
@@ -157,6 +159,7 @@ def parse_profile(name: str, table: ConfigTable, *, takes_inline_secrets: bool) 
         protected_topics=_parse_protected_topics(table),
         traffic_bytes_per_s=table.get_size("traffic_bytes_per_s", _MIN_TRAFFIC_BYTES_PER_S),
         metrics_urls=_parse_metrics_urls(table),
+        metrics_template=_parse_metrics_template(table),
         schema_registry=_parse_registry_url(table),
         schema_files=parse_schema_files(table),
         decoder_commands=parse_decoder_commands(table),
@@ -270,9 +273,18 @@ def _parse_address_overrides(table: ConfigTable) -> Mapping[str, tuple[str, int 
     return overrides
 
 
+def _parse_metrics_template(table: ConfigTable) -> str | None:
+    """Parse `metrics` if it is one URL for all brokers."""
+    template = table.values.get("metrics")
+    try:
+        return check_template(template) if isinstance(template, str) else None
+    except ValueError as error:
+        raise table.error("metrics", str(error)) from None
+
+
 def _parse_metrics_urls(table: ConfigTable) -> Mapping[int, str]:
     """Parse the `metrics` table into a metrics URL for each broker ID."""
-    urls = table.get_table("metrics")
+    urls = None if isinstance(table.values.get("metrics"), str) else table.get_table("metrics")
     if urls is None:
         return {}
     for broker in urls.values:

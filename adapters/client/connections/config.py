@@ -120,6 +120,25 @@ class ConnectionConfig:
     """The programs that decode the records of some topics."""
     backfills: bool = True
     """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
+    metrics_template: str | None = field(default=None, repr=False)
+    """The metrics URL of all other brokers, with `{host}` or `{id}` in it."""
+
+    @property
+    def has_metrics(self) -> bool:
+        """Whether any broker has a metrics URL."""
+        return bool(self.metrics_urls or self.metrics_template)
+
+    def metrics_urls_for(self, hosts: Mapping[int, str | None]) -> dict[int, str]:
+        """Return the metrics URL of each of these brokers that has one, given their advertised hosts."""
+        from ktui.adapters.common.metrics_urls import fill_template
+
+        template = self.metrics_template
+        urls = {
+            broker: fill_template(template, broker, host)
+            for broker, host in hosts.items()
+            if template and host
+        }
+        return urls | {broker: url for broker, url in self.metrics_urls.items() if broker in hosts}
 
     def security_for_brokers(self) -> Security:
         """Return the security settings for connections to brokers. Raises ConfigError."""

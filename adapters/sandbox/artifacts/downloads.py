@@ -117,7 +117,9 @@ class _JarSource:
         local_path = self.maven_folder / jar.path
         if jar.is_at(local_path):
             return local_path
-        artifact = self.context.project(jar.group, jar.artifact).at_version(jar.version).artifact()
+        artifact = (
+            self.context.project(jar.group, jar.artifact).at_version(jar.version).artifact(jar.classifier)
+        )
         artifact.cached_path.unlink(missing_ok=True)
         path: Path = artifact.resolve()
         if not jar.is_at(path):

@@ -12,7 +12,13 @@ import click
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.layout import default_data_dir
 from ktui.adapters.sandbox.releases import VERSIONS, exact_version
-from ktui.adapters.sandbox.spec import DEFAULT_BROKERS, SandboxMode, SandboxSecurity, SandboxSpec
+from ktui.adapters.sandbox.spec import (
+    DEFAULT_BROKERS,
+    MetricsAgent,
+    SandboxMode,
+    SandboxSecurity,
+    SandboxSpec,
+)
 from ktui.adapters.sandbox.state import load_state
 from ktui.frozen import frozen
 
@@ -38,6 +44,8 @@ class SandboxOptions:
     broker_properties: tuple[str, ...] = ()
     controller_properties: tuple[str, ...] = ()
     release_version: str | None = None
+    with_metrics: bool = False
+    metrics_agents: tuple[str, ...] = ()
 
 
 def build_sandbox_spec(asked: SandboxOptions) -> SandboxSpec:
@@ -71,6 +79,8 @@ def build_sandbox_spec(asked: SandboxOptions) -> SandboxSpec:
         controller_properties=_parse_properties(asked.controller_properties, "--controller-property")
         or kept.controller_properties,
         release_version=asked.release_version,
+        metrics_agents=tuple(map(MetricsAgent, asked.metrics_agents))
+        or ((MetricsAgent.JMX_EXPORTER,) if asked.with_metrics else ()),
     )
 
 

@@ -14,7 +14,7 @@ from click.core import ParameterSource
 
 from ktui.adapters.sandbox.cluster import Sandbox, running_sandboxes
 from ktui.adapters.sandbox.releases import NEWEST, VERSIONS
-from ktui.adapters.sandbox.spec import FaultAction, SandboxMode, SandboxSecurity
+from ktui.adapters.sandbox.spec import FaultAction, MetricsAgent, SandboxMode, SandboxSecurity
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import with_options
 from ktui.tui.cli.printing import print_change_result, print_lines
@@ -97,6 +97,16 @@ _OPTIONS: Final = (
         "--with-connect",
         is_flag=True,
         help="Also start a Connect worker with a source connector, a working sink and a failing sink.",
+    ),
+    click.option(
+        "--with-metrics", is_flag=True, help="Give each broker a JMX exporter, for `ktui broker why`."
+    ),
+    click.option(
+        "--metrics-agent",
+        "metrics_agents",
+        multiple=True,
+        type=click.Choice([agent.value for agent in MetricsAgent]),
+        help="Serve metrics with this agent (repeatable: the brokers take turns). Implies --with-metrics.",
     ),
 )
 
@@ -203,7 +213,8 @@ def status(asked: SandboxOptions, as_json: bool) -> None:
 def fault(asked: SandboxOptions, action: str, node: str) -> None:
     """Inject a fault into a sandbox node.
 
-    The actions are kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM) and restart.
+    The actions are kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM), restart and slow. A slow
+    node is suspended for 300 ms of every 400 ms until you resume it.
 
     Use the node names from `ktui sandbox status`, e.g. broker-1, controller-101 or zookeeper-1. A combined node
     uses its broker name.

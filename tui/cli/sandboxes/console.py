@@ -86,6 +86,7 @@ def _run_console_process(status: SandboxStatus, wants_traffic: bool) -> int:
         status.bootstrap_controllers or "",
         status.zookeeper or "",
         status.kafka_connect or "",
+        status.broker_metrics,
     )
     child = subprocess.Popen([sys.executable, "-m", __name__, *addresses])
     try:
@@ -149,7 +150,13 @@ def _exit_with_parent() -> None:
     os.kill(os.getpid(), signal.SIGTERM)
 
 
-def _main(bootstrap_servers: str, bootstrap_controllers: str, zookeeper: str, kafka_connect: str) -> int:
+def _main(
+    bootstrap_servers: str,
+    bootstrap_controllers: str,
+    zookeeper: str,
+    kafka_connect: str,
+    broker_metrics: str,
+) -> int:
     """Run the console on the sandbox's addresses. This is the entry point of the child process."""
     from ktui.tui.cli.console import open_console
     from ktui.tui.cli.log import start_log
@@ -161,6 +168,7 @@ def _main(bootstrap_servers: str, bootstrap_controllers: str, zookeeper: str, ka
         bootstrap_controllers=bootstrap_controllers or None,
         zookeeper=zookeeper or None,
         kafka_connect=kafka_connect or None,
+        broker_metrics=broker_metrics,
     )
 
 

@@ -24,6 +24,10 @@ def status_lines(status: SandboxStatus) -> list[str]:
     ]
     if status.is_running:
         lines.append(f"ktui {' '.join(_address_args(status))}")
+        if status.broker_metrics:
+            lines.append(
+                f"ktui broker why -b {status.bootstrap_servers} --broker-metrics {status.broker_metrics}"
+            )
         lines += [f"ktui {' '.join(args)}" for args in map(_listener_args, status.ways)]
     return lines
 
@@ -43,6 +47,7 @@ def sandbox_document(status: SandboxStatus, others: Sequence[Path]) -> dict[str,
                 "host": node.host,
                 "port": node.port,
                 "controller_port": node.controller_port,
+                "metrics_url": node.metrics_url,
                 "pid": node.pid,
                 "state": node.state.value,
             }
@@ -75,10 +80,12 @@ def down_command(folder: Path) -> str:
 
 
 def _address_args(status: SandboxStatus) -> list[str]:
-    """Return the command-line arguments for the sandbox's brokers, ZooKeeper and Connect worker."""
+    """Return the command-line arguments for the sandbox's brokers, ZooKeeper, Connect worker and metrics."""
     args = ["-b", status.bootstrap_servers]
     if status.zookeeper:
         args += ["-z", status.zookeeper]
     if status.kafka_connect:
         args += ["--kafka-connect", status.kafka_connect]
+    if status.broker_metrics:
+        args += ["--broker-metrics", status.broker_metrics]
     return args

@@ -20,6 +20,7 @@ from ktui.adapters.sandbox.connect.worker_properties import RELEASE as CONNECT_R
 from ktui.adapters.sandbox.errors import MissingExtraError, SandboxError
 from ktui.adapters.sandbox.locked_jars import LockedJar, release_name
 from ktui.adapters.sandbox.locked_jars import locked_jars as jars_of
+from ktui.adapters.sandbox.metrics_agents import AGENT_RELEASES
 from ktui.adapters.sandbox.releases import VERSIONS
 
 pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
@@ -172,7 +173,7 @@ def test_the_lock_files_name_whole_releases(version: str) -> None:
 
 def test_there_is_a_lock_file_for_each_version_and_no_other() -> None:
     there = {path.name for path in (Path(locked_jars.__file__).parent / "locks").iterdir()}
-    releases = {CONNECT_RELEASE, *map(release_name, VERSIONS)}
+    releases = {CONNECT_RELEASE, *AGENT_RELEASES.values(), *map(release_name, VERSIONS)}
     assert there == {f"{release}.lock.toml" for release in releases}
 
 
