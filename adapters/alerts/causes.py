@@ -43,6 +43,7 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.TASK_FAILED: 60,
     ProblemKind.HANGING_TRANSACTION: 60,
     ProblemKind.LATE_TRANSACTION: 60,
+    ProblemKind.SLOW_BROKER: 60,
     ProblemKind.BROKER_NOT_RESPONDING: 300,
     ProblemKind.UNDER_REPLICATED: 300,
     ProblemKind.DISK_FULL: 300,
@@ -106,6 +107,7 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     ProblemKind.DISK_FULL: growth.MIN_HISTORY_S + growth.SAMPLE_INTERVAL_S + _MARGIN_S,
     ProblemKind.MOVE_STUCK: reassignment_progress.STALLED_AFTER_S + _MARGIN_S,
     ProblemKind.THROTTLE_LEFT: _MARGIN_S,
+    ProblemKind.SLOW_BROKER: _MARGIN_S,
     ProblemKind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
     ProblemKind.CERTIFICATE_ENDS: _MARGIN_S,
 }
@@ -228,6 +230,10 @@ def is_confirmed_recovered(
         return "connectors" not in not_known
     if kind in TRANSACTION_KINDS:
         return subject not in hidden and picture.transactions.is_clear(subject)
+    if kind == ProblemKind.SLOW_BROKER:
+        return all(
+            picture.latency.has_recovered(each.id) for each in snapshot.brokers if str(each.id) == subject
+        )
     if kind == ProblemKind.NO_CONTROLLER:
         return snapshot.controller is not None
     if kind == ProblemKind.CONTROLLER_MISSING:

@@ -321,6 +321,11 @@ class ClusterSnapshot:
         return next((broker for broker in self.brokers if broker.id == broker_id), None)
 
     @property
+    def hosts(self) -> dict[int, str | None]:
+        """Return each broker's advertised host."""
+        return {broker.id: broker.host for broker in self.brokers}
+
+    @property
     def is_compatible_server(self) -> bool:
         """Return whether a broker speaks the Kafka protocol, but matches no Apache Kafka release."""
         return any(broker.version == KAFKA_COMPATIBLE for broker in self.brokers)

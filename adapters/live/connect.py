@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from ktui.adapters.connectors.poller import ConnectorPollerGroup
     from ktui.adapters.connectors.state_times import InstanceId
     from ktui.adapters.groups.poller import GroupPoller
+    from ktui.adapters.latency.poller import LatencyPoller
     from ktui.adapters.live.state_publisher import StatePublisher
     from ktui.adapters.metadata_log.source import MetadataLogSource
     from ktui.adapters.transactions.poller import TransactionPoller
@@ -176,6 +177,11 @@ class LiveCluster(Generic[Maker]):
             members.mark_departed_workers,
         )
 
+    def _create_latency_poller(self) -> LatencyPoller:
+        from ktui.adapters.latency.poller import LatencyPoller
+
+        return LatencyPoller(self.poll.state, self.pictures.snapshot, self.poll.enable_metrics())
+
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:
         """Read when each connector and task entered its current state, or return None until the topics are loaded."""
         from ktui.adapters.connectors.status_log import read_state_times
@@ -184,7 +190,7 @@ class LiveCluster(Generic[Maker]):
         return await read_state_times(self.pool, snapshot.topics, connectors) if snapshot.is_loaded else None
 
     async def run(self, *, with_groups: bool = False, with_connectors: bool = False) -> None:
-        """Run all sources until cancelled, and restart those that fail. `with_groups` includes transactions."""
+        """Run all sources until cancelled, and restart those that fail. `with_groups` adds transactions and latency."""
         async with asyncio.TaskGroup() as tasks:
             for source in self.sources:
                 tasks.create_task(_run_source(self, source), name=f"source {source.name}")
@@ -192,6 +198,8 @@ class LiveCluster(Generic[Maker]):
                 tasks.create_task(supervise_watch("groups", self.groups.run, self.pictures), name="groups")
                 watch = supervise_watch("transactions", self.transactions.run, self.pictures)
                 tasks.create_task(watch, name="transactions")
+                measure = partial(self._create_latency_poller().run, self.pictures.take_latency)
+                tasks.create_task(supervise_watch("latency", measure, self.pictures), name="latency")
             if with_connectors and self.connectors is not None:
                 watch = supervise_watch("connectors", self.connectors.run, self.pictures)
                 tasks.create_task(watch, name="connectors")
@@ -253,7 +261,8 @@ class LiveCluster(Generic[Maker]):
     def retry_now(self) -> None:
         """Retry all of this cluster's connections immediately, even after failed authentication."""
         # Only this cluster's addresses: a process may serve many clusters, whose rejected credentials stay on hold.
-        urls = filter(None, (self.target.schema_registry, *self.target.metrics_urls.values()))
+        metrics = {**self.target.metrics_urls_for(self.pictures.snapshot().hosts), **self.target.metrics_urls}
+        urls = filter(None, (self.target.schema_registry, *metrics.values()))
         addresses = parse_web_addresses(urls, "must be an http or https URL")
         login_gate.retry_logins_now((*self.target.connect, *addresses))
         for pool in {self.pool, self.controllers}:

@@ -34,6 +34,7 @@ from ktui.aliases import method_aliases
 if TYPE_CHECKING:
     from ktui.adapters.changes.executor import ChangeExecutor
     from ktui.adapters.changes.log_level_timers import LogLevelTimers
+    from ktui.adapters.polling.poller import PollState
     from ktui.adapters.timeline.timeline import Timeline
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
@@ -74,6 +75,10 @@ class OpenCluster:
     @property
     def controllers(self) -> BrokerPool:
         return self._cluster.controllers
+
+    @property
+    def poll_state(self) -> PollState:
+        return self._cluster.poll.state
 
     @property
     def zookeeper(self) -> ZooKeeperSource | None:

@@ -37,6 +37,7 @@ from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
 from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
+    from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
     from ktui.adapters.rates.sampling.poller import RatesPoller
     from ktui.adapters.rates.snapshot import RatesSnapshot
 
@@ -58,6 +59,7 @@ class PollSource:
     """
 
     name = SourceName.POLL
+    _metrics: MetricsPoller | None = None
 
     def __init__(
         self,
@@ -185,10 +187,16 @@ class PollSource:
         from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 
         self._pollers += [self.rates, IdleTopicsPoller(self.rates)]
-        if self.state.target.metrics_urls:
+        self.enable_metrics()
+
+    def enable_metrics(self) -> MetricsPoller | None:
+        """Return the poller of the brokers' metrics, or None without any URLs. Call this before `run`."""
+        if self._metrics is None and self.state.target.has_metrics:
             from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
 
-            self._pollers.append(MetricsPoller(self.state, self.rates.store.exact))
+            self._metrics = MetricsPoller(self.state, self.rates.store.exact, self._snapshot)
+            self._pollers.append(self._metrics)
+        return self._metrics
 
     async def run(self, sink: EventSink) -> None:
         """Find the bootstrap addresses if necessary, then run every poller until cancelled."""

@@ -41,6 +41,8 @@ from ktui.adapters.connectors import problems as connector_problems
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.latency.model import SlowBroker
+from ktui.adapters.latency.problems import check_slow_brokers
 from ktui.adapters.problems.limits import NO_LIMITS, ProblemLimits
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.problems.tracker import ProblemsSnapshot, ProblemTracker
@@ -84,6 +86,7 @@ class ProblemDetector:
         self.limits = NO_LIMITS
         """The limits that the user has set."""
         self.unclean = UncleanProblems()
+        self.slow_brokers: tuple[SlowBroker, ...] = ()
         self._screen = screen or ScreenPriority()
         self._tracker = ProblemTracker()
         self._groups = GroupProblems()
@@ -107,7 +110,7 @@ class ProblemDetector:
 
         `now` is in seconds since the epoch.
         """
-        inputs = (snapshot, groups, connectors, transactions)
+        inputs = (snapshot, groups, connectors, transactions, self.slow_brokers)
         is_same = len(self._last_inputs) == len(inputs) and all(map(is_, self._last_inputs, inputs))
         if is_same and now < self.changes_at:
             return self._tracker.view
@@ -119,6 +122,7 @@ class ProblemDetector:
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
         self.changes_at = min(self.changes_at, self.unclean.changes_at)
         found += connector_problems.connector_problems(connectors, now)
+        found += check_slow_brokers(self.slow_brokers, snapshot)
         found += self._transactions.current(transactions, self.limits)
         found += self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
         gaps = [*_unchecked_parts(snapshot)]

@@ -17,6 +17,7 @@ from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 if TYPE_CHECKING:
     from ktui.adapters.connectors.model import ConnectorsSnapshot
     from ktui.adapters.groups.snapshot import GroupsSnapshot
+    from ktui.adapters.latency.model import LatencySnapshot
     from ktui.adapters.problems.limits import ProblemLimits
     from ktui.adapters.rates.snapshot import RatesSnapshot
     from ktui.adapters.timeline.timeline import Timeline
@@ -80,6 +81,9 @@ class SnapshotPublisher:
 
     def take_transactions(self, view: TransactionsSnapshot) -> None:
         """Ignore transactions, which are not part of a snapshot."""
+
+    def take_latency(self, view: LatencySnapshot) -> None:
+        """Ignore latency, which is not part of a snapshot."""
 
     def run_with_reducer(self, work: Callable[[], None]) -> None:
         """Run a short function that needs exclusive access to the reducer."""

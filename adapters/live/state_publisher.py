@@ -28,6 +28,7 @@ from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.groups.waiting import WaitingGroups
+from ktui.adapters.latency.model import NOT_MEASURED, LatencySnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.reducer import TimelineReducer
 from ktui.adapters.live.snapshot_publisher import BATCH_S as BATCH_S
@@ -63,6 +64,7 @@ class ClusterState:
     problems: ProblemsSnapshot = NOT_CHECKED
     """All current problems, derived from the other parts."""
     transactions: TransactionsSnapshot = NOT_SCANNED
+    latency: LatencySnapshot = NOT_MEASURED
 
     def is_same(self, other: ClusterState) -> bool:
         """Return whether every part is the same object in both states."""
@@ -74,6 +76,7 @@ class ClusterState:
             and self.connectors is other.connectors
             and self.problems is other.problems
             and self.transactions is other.transactions
+            and self.latency is other.latency
         )
 
     def is_only_later(self, before: ClusterState) -> bool:
@@ -84,6 +87,7 @@ class ClusterState:
             and self.connectors is before.connectors
             and self.problems is before.problems
             and self.transactions is before.transactions
+            and self.latency.is_like(before.latency)
             and self.rates.is_like(before.rates)
         )
 
@@ -114,6 +118,7 @@ class _PendingUpdates:
     connectors: ConnectorsSnapshot
     transactions: TransactionsSnapshot
     seen_at: float
+    latency: LatencySnapshot
 
 
 @method_aliases(between_pictures="run_with_reducer", stop_telling="remove_listener")
@@ -142,6 +147,7 @@ class StatePublisher(SnapshotPublisher):
         self._rates, self._groups = self.picture.rates, self.picture.groups
         self._connectors = self.picture.connectors
         self._transactions, self._waiting_groups = self.picture.transactions, WaitingGroups()
+        self._latency = self.picture.latency
         self._uses_worker_thread = is_beside
         self._is_building = False
         """Whether the worker thread is building a state. Only that thread may use the reducer until it finishes."""
@@ -187,6 +193,11 @@ class StatePublisher(SnapshotPublisher):
     def take_transactions(self, view: TransactionsSnapshot) -> None:
         """Store the result of a transaction scan and schedule a new cluster state."""
         self._transactions = view
+        self._schedule_update()
+
+    def take_latency(self, view: LatencySnapshot) -> None:
+        """Store the brokers' latency and schedule a new cluster state."""
+        self._latency = view
         self._schedule_update()
 
     def run_with_reducer(self, work: Callable[[], None]) -> None:
@@ -244,7 +255,13 @@ class StatePublisher(SnapshotPublisher):
         """Remove the pending events, and return them with the latest state of the other parts."""
         events, self._pending_events = self._pending_events, []
         return _PendingUpdates(
-            events, self._rates, self._groups, self._connectors, self._transactions, time.time()
+            events,
+            self._rates,
+            self._groups,
+            self._connectors,
+            self._transactions,
+            time.time(),
+            self._latency,
         )
 
     @freeze_allocations(least=CONSOLE_MIN_OBJECTS_TO_FREEZE)
@@ -268,6 +285,7 @@ class StatePublisher(SnapshotPublisher):
             is_complete = False
         snapshot, timeline = reducer.snapshot, reducer.timeline.view
         transactions = updates.transactions
+        self.problems.slow_brokers = updates.latency.slow_brokers
         try:
             transactions = self._waiting_groups.attach(transactions, updates.groups, snapshot)
             problems = self.problems.check(
@@ -277,7 +295,14 @@ class StatePublisher(SnapshotPublisher):
             log.exception("failed to check for problems")
             problems = before.problems.outdated()
         picture = ClusterState(
-            snapshot, updates.rates, updates.groups, timeline, updates.connectors, problems, transactions
+            snapshot,
+            updates.rates,
+            updates.groups,
+            timeline,
+            updates.connectors,
+            problems,
+            transactions,
+            updates.latency,
         )
         return before if picture.is_same(before) else precompute_totals(picture), is_complete
 

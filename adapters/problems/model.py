@@ -45,6 +45,7 @@ class ProblemKind(StrEnum):
     TASK_FAILED = "task-failed"
     CONTROLLER_MISSING = "controller-missing"
     UNDER_REPLICATED = "under-replicated"
+    SLOW_BROKER = "slow-broker"
     GROUP_BEHIND = "group-behind"
     LATE_TRANSACTION = "late-transaction"
     OPEN_TRANSACTION = "open-transaction"
@@ -186,6 +187,8 @@ class SuggestedAction(StrEnum):
     """Add brokers, or lower the replication factor of the internal topic."""
     AUTHENTICATE = "authenticate"
     """Renew ktui's own credentials. The cluster may be healthy."""
+    DIAGNOSE_BROKER = "diagnose-broker"
+    """Run `ktui broker why`."""
 
 
 @method_aliases(colours="affects_health")

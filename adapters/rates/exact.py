@@ -6,12 +6,15 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Final
 
+from ktui.adapters.rates.request_counters import RequestCounters
 from ktui.adapters.rates.sleep import SleepDetector
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
 MAX_AGE_S: Final = 20.0
-"""The age after which rates are no longer used."""
+"""The age after which rates are no longer used, unless their endpoint is scraped less often."""
+MAX_IDLE_RATIO: Final = 1.2
+"""The highest accepted idle ratio. The broker's own meter can slightly exceed 1."""
 
 
 @frozen
@@ -26,6 +29,9 @@ class BrokerCounters:
     """The fraction of time that the request handlers are idle, from 0 to 1."""
     handler_idle_ns: float | None = None
     """The total idle time of the request handlers since the broker started, averaged per thread."""
+    is_idle_of_broker_pool: bool = field(default=False, compare=False)
+    """Whether the idle values are known to leave out the controller's handlers of a combined node."""
+    requests: RequestCounters = field(default_factory=RequestCounters, compare=False)
 
 
 @frozen
@@ -48,6 +54,7 @@ class ExactRates:
     def __init__(self) -> None:
         self._before: dict[int, tuple[float, BrokerCounters]] = {}
         self._rates: dict[int, BrokerRates] = {}
+        self._intervals_s: dict[int, float] = {}
         self._sleep = SleepDetector()
 
     def update(self, broker: int, counters: BrokerCounters, clock: float) -> None:
@@ -65,18 +72,38 @@ class ExactRates:
         seconds = clock - previous_clock
         if seconds <= 0:
             return
-        self._rates[broker] = BrokerRates(
-            clock,
-            _counter_rate(previous.bytes_in, counters.bytes_in, seconds),
-            _counter_rate(previous.bytes_out, counters.bytes_out, seconds),
-            _topic_rates(previous.topic_bytes_in, counters.topic_bytes_in, seconds),
-            _topic_rates(previous.topic_bytes_out, counters.topic_bytes_out, seconds),
-            _handler_idle_ratio(previous, counters, seconds),
-        )
+        self._rates[broker] = rates_between(previous, counters, seconds, clock)
+
+    def expect_next(self, broker: int, next_in_s: float) -> None:
+        """Keep a broker's rates until its next reading is overdue."""
+        self._intervals_s[broker] = next_in_s
 
     def snapshot(self, clock: float) -> Mapping[int, BrokerRates]:
         """Return the rates that are recent enough to use, by broker ID."""
-        return {broker: rates for broker, rates in self._rates.items() if clock - rates.clock <= MAX_AGE_S}
+        return {
+            broker: rates
+            for broker, rates in self._rates.items()
+            if clock - rates.clock <= max_age_s(self._intervals_s.get(broker, 0.0))
+        }
+
+
+def max_age_s(interval_s: float) -> float:
+    """Return how long a reading stays current if the next one is expected after `interval_s`."""
+    return max(MAX_AGE_S, 2 * interval_s)
+
+
+def rates_between(
+    previous: BrokerCounters, counters: BrokerCounters, seconds: float, clock: float = 0.0
+) -> BrokerRates:
+    """Return the rates between two readings that are `seconds` apart."""
+    return BrokerRates(
+        clock,
+        _counter_rate(previous.bytes_in, counters.bytes_in, seconds),
+        _counter_rate(previous.bytes_out, counters.bytes_out, seconds),
+        _topic_rates(previous.topic_bytes_in, counters.topic_bytes_in, seconds),
+        _topic_rates(previous.topic_bytes_out, counters.topic_bytes_out, seconds),
+        _handler_idle_ratio(previous, counters, seconds),
+    )
 
 
 def _handler_idle_ratio(before: BrokerCounters, now: BrokerCounters, seconds: float) -> float | None:
@@ -85,7 +112,9 @@ def _handler_idle_ratio(before: BrokerCounters, now: BrokerCounters, seconds: fl
     The idle time counter is preferred, because the reported ratio may be the mean since the broker started.
     """
     counted = _counter_rate(before.handler_idle_ns, now.handler_idle_ns, seconds)
-    return now.handler_idle if counted is None else min(counted / 1e9, 1.0)
+    if counted is None:
+        return now.handler_idle
+    return min(counted / 1e9, 1.0) if counted / 1e9 <= MAX_IDLE_RATIO else None
 
 
 def _counter_rate(before: float | None, now: float | None, seconds: float) -> float | None:

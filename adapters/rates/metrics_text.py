@@ -11,9 +11,17 @@ import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
+from math import isfinite
 from typing import Any, Final
 
-from ktui.adapters.rates.exact import BrokerCounters
+from ktui.adapters.rates.exact import MAX_IDLE_RATIO, BrokerCounters
+from ktui.adapters.rates.request_counters import (
+    JOLOKIA_READS,
+    RequestCounters,
+    Sample,
+    may_be_request_metric,
+    parse_request_counters,
+)
 
 _LINE: Final = re.compile(r"^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?\s+(\S+)")
 _LABEL: Final = re.compile(r'([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"')
@@ -25,13 +33,12 @@ _CONTROLLER_IDLE: Final = f"controller{_IDLE}"
 """Since Kafka 4.2, a combined node has one metric per handler pool, plus one for both pools (KIP-1207)."""
 _BROKER_IDLE: Final = f"broker{_IDLE}"
 _IDLE_SUFFIXES: Final = ("percent", "oneminuterate", "idle")
-_MAX_IDLE_RATIO: Final = 1.2
-"""The highest accepted idle ratio. The broker's own meter can slightly exceed 1."""
 
 BYTES_IN: Final = "kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec"
 BYTES_OUT: Final = "kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec"
 HANDLER_IDLE: Final = "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent"
-_TOPIC: Final = re.compile(r'[:,]topic=("(?:[^"\\]|\\.)*"|[^,]+)')
+_HANDLER_POOLS: Final = "kafka.server:type=KafkaRequestHandlerPool,name=*RequestHandlerAvgIdlePercent"
+_MBEAN_TAG: Final = re.compile(r'[:,]([\w-]+)=("(?:[^"\\]|\\.)*"|[^,]*)')
 
 
 @dataclass(slots=True)
@@ -56,7 +63,7 @@ class _CountersBuilder:
         else:
             self.bytes_out = value
 
-    def counters(self) -> BrokerCounters:
+    def counters(self, requests: RequestCounters) -> BrokerCounters:
         """Build the broker's counters from the collected values."""
         return BrokerCounters(
             _total_or_sum(self.bytes_in, self.topic_in),
@@ -65,6 +72,8 @@ class _CountersBuilder:
             self.topic_out,
             self.idle,
             self.idle_ns,
+            self.is_of_broker,
+            requests,
         )
 
     def put_idle(self, full_name: str, normalised: str, value: float) -> None:
@@ -79,7 +88,7 @@ class _CountersBuilder:
             self.is_of_broker, self.idle, self.idle_ns = True, None, None
         if normalised.endswith(_COUNTER_SUFFIXES):
             self.idle_ns = value
-        elif normalised.endswith(_IDLE_SUFFIXES) and 0 <= value <= _MAX_IDLE_RATIO:
+        elif normalised.endswith(_IDLE_SUFFIXES) and 0 <= value <= MAX_IDLE_RATIO:
             self.idle = min(value, 1.0)
 
 
@@ -91,9 +100,10 @@ def _total_or_sum(reported: float | None, topics: Mapping[str, float]) -> float 
 def parse_prometheus(lines: Iterable[str]) -> BrokerCounters:
     """Parse a broker's counters from Prometheus text. Counters that are not exported are None."""
     builder = _CountersBuilder()
+    lines = list(lines)
     for name, labels, value in prometheus_samples(line for line in lines if "ytes" in line or "dle" in line):
         _collect_sample(name, labels, value, builder)
-    return builder.counters()
+    return builder.counters(parse_request_counters(prometheus_samples(filter(may_be_request_metric, lines))))
 
 
 def prometheus_samples(lines: Iterable[str]) -> Iterator[tuple[str, Mapping[str, str], float]]:
@@ -120,12 +130,12 @@ def _collect_sample(name: str, labels: Mapping[str, str], value: float, builder:
 
 
 def _parse_float(text: str) -> float | None:
-    """Return the text as a float, or None if it is invalid or NaN."""
+    """Return the text as a float, or None if it is not a finite number."""
     try:
         value = float(text)
     except ValueError:
         return None
-    return value if value == value else None
+    return value if isfinite(value) else None
 
 
 def jolokia_request() -> bytes:
@@ -139,8 +149,17 @@ def jolokia_request() -> bytes:
     return json.dumps(reads).encode()
 
 
+def full_jolokia_request() -> bytes:
+    """Return `jolokia_request` with added reads for each handler pool and the latency metrics."""
+    reads = [
+        {"type": "read", "mbean": mbean, "attribute": attributes}
+        for mbean, attributes in {_HANDLER_POOLS: ("Count",), **JOLOKIA_READS}.items()
+    ]
+    return json.dumps([*json.loads(jolokia_request()), *reads]).encode()
+
+
 def parse_jolokia(text: str) -> BrokerCounters:
-    """Parse a broker's counters from the response to `jolokia_request`.
+    """Parse a broker's counters from the response to `jolokia_request` or `full_jolokia_request`.
 
     Raises ValueError if the text is not a Jolokia response.
     """
@@ -151,25 +170,23 @@ def parse_jolokia(text: str) -> BrokerCounters:
     for response in responses:
         request = response.get("request")
         mbean = str(request.get("mbean", "")) if isinstance(request, dict) else ""
-        for topic, value in _jolokia_values(response.get("value")):
+        if isinstance(value := response.get("value"), int | float):
             if "RequestHandlerAvgIdlePercent" in mbean:
-                builder.idle = min(max(value, 0.0), 1.0)
+                builder.idle = min(max(value, 0.0), 1.0) if value <= MAX_IDLE_RATIO else None
             elif "BytesInPerSec" in mbean or "BytesOutPerSec" in mbean:
-                builder.put(is_in="BytesInPerSec" in mbean, topic=topic, value=value)
-    return builder.counters()
+                builder.put(is_in="BytesInPerSec" in mbean, topic=None, value=float(value))
+    samples = list(jolokia_samples(responses))
+    for sample in samples:
+        _collect_sample(*sample, builder)
+    return builder.counters(parse_request_counters(samples))
 
 
-def _jolokia_values(value: Any) -> Iterator[tuple[str | None, float]]:
-    """Yield (topic, number) pairs from the value of a Jolokia response.
-
-    The value is either a single number, which has no topic, or the attributes of each MBean that matched a
-    pattern.
-    """
-    if isinstance(value, int | float):
-        yield None, float(value)
-    elif isinstance(value, dict):
-        for mbean, attributes in value.items():
-            topic = _TOPIC.search(str(mbean))
-            count = attributes.get("Count") if isinstance(attributes, dict) else None
-            if topic is not None and isinstance(count, int | float):
-                yield topic[1].strip('"'), float(count)
+def jolokia_samples(responses: Iterable[Any]) -> Iterator[Sample]:
+    """Yield the numbers in the responses to pattern reads, named as by a JMX exporter without rules."""
+    for response in responses:
+        mbeans = response.get("value") if isinstance(response, dict) else None
+        for mbean, attributes in mbeans.items() if isinstance(mbeans, dict) else ():
+            tags = {key: text.strip('"') for key, text in _MBEAN_TAG.findall(mbean)}
+            for attribute, value in attributes.items() if isinstance(attributes, dict) else ():
+                if isinstance(value, int | float) and isfinite(value):
+                    yield f"{mbean.partition(':')[0]}_{tags.get('type')}_{attribute}", tags, float(value)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
@@ -63,7 +64,7 @@ class TopicReviewer:
         progress: Callable[[str], None] = lambda _: None,
     ) -> None:
         """Prepare to review the topics that match any of the patterns, or all topics if there is no pattern."""
-        self._config = config
+        self._config = replace(config, metrics_urls=config.metrics_urls_for(snapshot.hosts))
         self._pool = pool
         self._client = KafkaClient(pool, timeout_s=config.timeout_s, is_urgent=True)
         self._snapshot = snapshot

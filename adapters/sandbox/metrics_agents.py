@@ -44,6 +44,6 @@ def reporter_settings(node: Node) -> dict[str, str]:
         "metric.reporters": "io.strimzi.kafka.metrics.prometheus.ServerKafkaMetricsReporter",
         "kafka.metrics.reporters": "io.strimzi.kafka.metrics.prometheus.ServerYammerMetricsReporter",
         "prometheus.metrics.reporter.listener": f"http://{HOST}:{node.metrics_port}",
-        "prometheus.metrics.reporter.allowlist": "kafka_network_(requestmetrics|socketserver).*,"
+        "prometheus.metrics.reporter.allowlist": "kafka_network_(requestmetrics_(.*timems|.*requests)|socketserver).*,"
         "kafka_server_(kafkarequesthandlerpool|brokertopicmetrics_bytes|produce|fetch).*",
     }

@@ -194,9 +194,10 @@ class UpgradeCheck:
     async def _read_request_metrics(self, facts: UpgradeFacts) -> UpgradeFacts:
         """Read the request versions from each broker that has a metrics URL and exports them."""
         requests = {}
-        for broker in sorted(self._config.metrics_urls.keys() & _broker_ids(facts)):
+        urls = self._config.metrics_urls_for(dict.fromkeys(_broker_ids(facts)) | facts.snapshot.hosts)
+        for broker in sorted(urls.keys() & _broker_ids(facts)):
             self._progress(f"reading the metrics of broker {broker}")
-            endpoint = MetricsEndpoint(self._config.metrics_urls[broker], self._config.via)
+            endpoint = MetricsEndpoint(urls[broker], self._config.via)
             try:
                 if served := await endpoint.fetch_parsed(JOLOKIA_REQUEST, parse_request_metrics):
                     requests[broker] = served

@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.rates.metrics_text import prometheus_samples
+from ktui.adapters.rates.metrics_text import jolokia_samples, prometheus_samples
 from ktui.adapters.upgrades.facts import ClientRequests
 
 JOLOKIA_REQUEST: Final = json.dumps([
     {"type": "read", "mbean": f"kafka.network:type=RequestMetrics,name={name},*", "attribute": "Count"}
     for name in ("RequestsPerSec", "DeprecatedRequestsPerSec")
 ]).encode()  # fmt: skip
-_MBEAN_TAG: Final = re.compile(r"[:,](\w+)=([^,]*)")
 
 
 def parse_request_metrics(text: str) -> frozenset[ClientRequests]:
@@ -35,9 +33,4 @@ def _prometheus_samples(text: str) -> Iterator[tuple[Mapping[str, str], float]]:
 
 
 def _jolokia_samples(text: str) -> Iterator[tuple[Mapping[str, str], float]]:
-    for response in json.loads(text):
-        mbeans = response.get("value") if isinstance(response, dict) else None
-        for mbean, attributes in mbeans.items() if isinstance(mbeans, dict) else ():
-            count = attributes.get("Count") if isinstance(attributes, dict) else None
-            if isinstance(count, int | float):
-                yield dict(_MBEAN_TAG.findall(mbean)), count
+    return ((labels, value) for _, labels, value in jolokia_samples(json.loads(text)))

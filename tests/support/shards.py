@@ -27,6 +27,7 @@ SHARDS: Final = {
         " refusals_by_keyboard topic_changes users"
     ),
     "security": integration("asks docker_page missing_permission permissions security* via zookeeper_logins"),
+    "latency": integration("slow_broker*"),
     "remote": integration("remote"),
     "credentials": integration("certificate_rotation kerberos oauth"),
     "records": integration(

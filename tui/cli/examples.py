@@ -145,6 +145,10 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui broker safe-to-stop 3 --wait 30m -p prod",
         "ktui broker safe-to-stop --rack eu-west-1a -p prod",
     ),
+    "broker why": (
+        "ktui broker why -p prod",
+        "ktui broker why 2 -p prod --broker-metrics 'http://{host}:9404/metrics'",
+    ),
     "broker log-level": (
         "ktui broker log-level 1 replica -p prod",
         "ktui broker log-level 1 kafka.server.ReplicaManager DEBUG --for 10m -p dev",

@@ -54,7 +54,7 @@ _SECTIONS: Final = {
         "group": ("groups.commands", "Inspect consumer groups, diagnose lag and reset offsets"),
         "partition": ("partitions.commands", "Reassign partitions, balance disks and elect leaders"),
         "transaction": ("transactions.commands", "Find and abort hanging transactions, and fence producers"),
-        "broker": ("brokers.commands", "Check if brokers are safe to stop, and set log levels"),
+        "broker": ("brokers.commands", "Find slow brokers, check safe stops and set log levels"),
         "upgrade": ("upgrades.commands", "Check a migration to KRaft or an upgrade, and finalize features"),
         "config": ("settings.commands", "Get, set and delete topic and broker configs"),
         "connector": ("connectors.commands", "Manage Kafka Connect connectors"),

@@ -159,6 +159,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.BROKER_MISSING: _broker_title("is missing"),
     ProblemKind.BROKER_FENCED: _broker_title("is fenced"),
     ProblemKind.BROKER_NOT_RESPONDING: _broker_title("is not responding"),
+    ProblemKind.SLOW_BROKER: _broker_title("is slow"),
     ProblemKind.PARTITIONS_OFFLINE: _topic_title("is offline", "more topics are offline"),
     ProblemKind.UNDER_MIN_ISR: _topic_title("is under min ISR", "more topics are under min ISR"),
     ProblemKind.UNDER_REPLICATED: _topic_title("is under-replicated", "more topics are under-replicated"),
@@ -288,6 +289,8 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep("wait")
         case SuggestedAction.WHY:
             return NextStep("diagnose", "why-here")
+        case SuggestedAction.DIAGNOSE_BROKER:
+            return NextStep("diagnose", "open")
         case SuggestedAction.RESTART:
             return NextStep("restart", "restart-connector")
         case SuggestedAction.ELECT:
@@ -380,6 +383,8 @@ def _cli_arguments(problem: Problem) -> Sequence[str]:
     match problem.next:
         case SuggestedAction.WHY if about.group is not None:
             return ("group", "why", Positional(about.group))
+        case SuggestedAction.DIAGNOSE_BROKER:
+            return ("broker", "why", str(about.broker))
         case SuggestedAction.RESTART if about.connector is not None:
             if about.connect is None:
                 return ("connector", "restart", Positional(about.connector))

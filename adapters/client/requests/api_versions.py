@@ -57,6 +57,15 @@ async def api_versions(link: Link) -> ApiVersions:
     )
 
 
+async def ping(link: Link) -> float:
+    """Send a minimal ApiVersions request, and return only the seconds for which a quota now mutes the connection."""
+    offered = (await link.versions()).get(ApiKey.API_VERSIONS)
+    version = min(offered.highest, 2) if offered else 0  # Up to version 2, the request has no body.
+    response = await link.request(ApiKey.API_VERSIONS, version, b"", is_flexible=False)
+    raise_for_code(int.from_bytes(response[:2], signed=True))
+    return int.from_bytes(response[-4:], signed=True) / 1000 if version else 0.0
+
+
 async def read_mode(link: Link) -> Mode:
     """Return a node's mode. This sends no request if the versions from the connection's handshake decide it."""
     mode = _mode_from_ranges(await link.versions())

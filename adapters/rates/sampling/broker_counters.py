@@ -10,28 +10,34 @@ import http.client
 import time
 import urllib.error
 import urllib.request
+from collections import Counter
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from typing import Final, TypeVar
 from urllib.parse import urlsplit
 
-from ktui.adapters.cluster.model import broker_location
+from ktui.adapters.cluster.model import ClusterSnapshot, broker_location
 from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, ProtocolError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.exact import BrokerCounters, ExactRates
-from ktui.adapters.rates.metrics_text import jolokia_request, parse_jolokia, parse_prometheus
+from ktui.adapters.rates.metrics_text import full_jolokia_request, parse_jolokia, parse_prometheus
 from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, login_gate_for
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.adapters.tunnels.web import NoRedirects, create_opener
 
 T = TypeVar("T")
 
-TIMEOUT_S: Final = 4.0
+TIMEOUT_S: Final = 60.0
 MAX_RESPONSE_BYTES: Final = 30_000_000
 PERIOD_S: Final = 5.0
+_POLL_WAIT_S: Final = 4.0
+"""How long a poll waits for a scrape. A later poll collects a slower one."""
+_REST_FACTOR: Final = 10
+"""The pause after a scrape, as a multiple of its duration. A scrape can cost the broker seconds of CPU."""
 
 
 def check_url(url: str) -> None:
@@ -60,6 +66,22 @@ class MetricsEndpoint:
         self._in_flight: asyncio.Future[BrokerCounters | Exception] | None = None
         self.read_at = 0.0
         """The `time.monotonic()` at which the last counters were read, regardless of when they are processed."""
+        self._started_at = self._rests_until = 0.0
+
+    @property
+    def is_scraping(self) -> bool:
+        """Whether a scrape has started, and `fetch` has not returned its outcome yet."""
+        return self._in_flight is not None
+
+    @property
+    def is_overdue(self) -> bool:
+        """Whether the current scrape has exceeded the timeout."""
+        return self.is_scraping and time.monotonic() - self._started_at > TIMEOUT_S
+
+    @property
+    def wait_s(self) -> float:
+        """The seconds that a repeating caller must wait before it starts another scrape."""
+        return max(self._rests_until - time.monotonic(), 0.0)
 
     async def fetch(self, *, timeout_s: float = TIMEOUT_S) -> BrokerCounters:
         """Return the broker's current counters.
@@ -67,6 +89,7 @@ class MetricsEndpoint:
         Raises NoResponseError if the request fails or times out, or ProtocolError if the response is unusable.
         """
         if self._in_flight is None:
+            self._started_at = time.monotonic()
             self._in_flight = start(self._request_counters, f"metrics of {self._url}")
         await asyncio.wait([self._in_flight], timeout=timeout_s)
         if not self._in_flight.done():
@@ -99,8 +122,16 @@ class MetricsEndpoint:
         """Fetch the counters and record when they were read. Runs in a worker thread."""
         requested_at = time.monotonic()
         request = partial(_request_counters, self._url, self._via, self._address.login)
-        counters = self._authenticated(request)
-        self.read_at = (requested_at + time.monotonic()) / 2
+        rest_factor = _REST_FACTOR
+        try:
+            counters = self._authenticated(request)
+        except urllib.error.URLError:
+            rest_factor = 0  # The request never reached the endpoint.
+            raise
+        finally:
+            ended_at = time.monotonic()
+            self._rests_until = ended_at + rest_factor * (ended_at - requested_at)
+        self.read_at = (requested_at + ended_at) / 2
         return counters
 
 
@@ -109,13 +140,15 @@ def _request_counters(url: str, via: Tunnel | None, credentials: Secret | None) 
 
     Raises ProtocolError if the response is too large, malformed or has no relevant metrics.
     """
-    text = _request_text(url, via, credentials, jolokia_request())
+    text = _request_text(url, via, credentials, full_jolokia_request())
     try:
         counters = parse_jolokia(text) if _is_jolokia(url) else parse_prometheus(text.splitlines())
     except ValueError as error:
         raise ProtocolError(f"{url}: {error}") from error
-    if counters == BrokerCounters():
-        raise ProtocolError(f"{url}: found no metrics for bytes in, bytes out or request handler idle time")
+    if counters == BrokerCounters() and not counters.requests.produce:
+        raise ProtocolError(
+            f"{url}: found no metrics for bytes in, bytes out, request times or request handler idle time"
+        )
     return counters
 
 
@@ -160,30 +193,96 @@ class MetricsPoller(Poller):
 
     what = "metrics"
 
-    def __init__(self, state: PollState, exact: ExactRates) -> None:
+    def __init__(
+        self, state: PollState, exact: ExactRates, snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot
+    ) -> None:
         super().__init__(state)
+        self.on_reading: Callable[[int, BrokerCounters, float, float], None] = lambda *_: None
+        """Receives a broker's ID, its counters, the time of the reading and the seconds until the next one."""
+        self.errors: dict[int, str] = {}
+        """The reason for each broker whose last scrape failed."""
         self._exact = exact
+        self._snapshot = snapshot
+        self._urls = dict(state.target.metrics_urls)
         self._endpoints = {
-            broker: MetricsEndpoint(url, state.target.via)
-            for broker, url in state.target.metrics_urls.items()
+            broker: MetricsEndpoint(url, state.target.via) for broker, url in self._urls.items()
         }
 
     def period_s(self) -> float:
         return PERIOD_S
 
+    def wait_s(self, broker: int) -> float | None:
+        """Return the seconds until a broker may be scraped again, or None if it has no metrics URL."""
+        return self._endpoints[broker].wait_s if broker in self._endpoints else None
+
     async def poll(self) -> None:
-        """Fetch the counters of all configured brokers concurrently."""
+        """Scrape the endpoints that have rested long enough, and collect the scrapes that were still running."""
+        if self.state.target.metrics_template:
+            await self.state.is_oriented.wait()
+            self._follow_brokers()
         await asyncio.gather(
-            *(self._poll_broker(broker, endpoint) for broker, endpoint in self._endpoints.items())
+            *(
+                self._poll_broker(broker, endpoint)
+                for broker, endpoint in self._endpoints.items()
+                if endpoint.is_scraping or not endpoint.wait_s
+            )
         )
+
+    def _follow_brokers(self) -> None:
+        """Keep one endpoint for the current address of each broker."""
+        target = self.state.target
+        urls = target.metrics_urls_for({broker.id: broker.host for broker in self.state.brokers.values()})
+        uses = Counter(urls.values())
+        for broker, url in urls.items():
+            try:
+                if uses[url] > 1:
+                    raise ConfigError(
+                        "brokers on one host would share a metrics URL. Use {id}, or a URL per broker"
+                    )
+                if url != self._urls.get(broker):
+                    self._endpoints[broker], self._urls[broker] = MetricsEndpoint(url, target.via), url
+            except ConfigError as error:
+                self._remove_endpoint(broker)
+                self._report(broker, error)
+        for broker in (self._urls.keys() | self.errors.keys()) - urls.keys():
+            self._remove_endpoint(broker)
+            self._report(broker, None)
+
+    def _remove_endpoint(self, broker: int) -> None:
+        self._urls.pop(broker, None)
+        self._endpoints.pop(broker, None)
+
+    def _report(self, broker: int, error: AdapterError | None) -> None:
+        if error is None:
+            self.errors.pop(broker, None)
+            self.state.clear_fault(self.what, broker_location(broker))
+        else:
+            self.errors[broker] = str(error)
+            self.state.set_fault(self.what, broker_location(broker), str(error), kind=error.kind)
 
     async def _poll_broker(self, broker: int, endpoint: MetricsEndpoint) -> None:
         """Fetch one broker's counters and update its rates, or report the failure."""
-        where = broker_location(broker)
         try:
-            counters = await endpoint.fetch()
+            counters = self._without_controller_idle(broker, await endpoint.fetch(timeout_s=_POLL_WAIT_S))
         except AdapterError as error:
-            self.state.set_fault(self.what, where, str(error), kind=error.kind)
+            if not endpoint.is_scraping:
+                self._report(broker, error)
+            elif endpoint.is_overdue:
+                self._report(broker, NoResponseError(f"the scrape has not ended within {TIMEOUT_S:g} s"))
             return
-        self.state.clear_fault(self.what, where)
+        self._report(broker, None)
+        next_in_s = endpoint.wait_s + PERIOD_S * self.state.pace
         self._exact.update(broker, counters, endpoint.read_at)
+        self._exact.expect_next(broker, next_in_s)
+        self.on_reading(broker, counters, endpoint.read_at, next_in_s)
+
+    def _without_controller_idle(self, broker: int, counters: BrokerCounters) -> BrokerCounters:
+        """Drop a combined node's idle time if it covers both handler pools, as before Kafka 4.2 (KAFKA-19606)."""
+        quorum = self._snapshot().quorum
+        if (
+            counters.is_idle_of_broker_pool
+            or not quorum
+            or all(voter.id != broker for voter in quorum.voters)
+        ):
+            return counters
+        return replace(counters, handler_idle=None, handler_idle_ns=None)

@@ -53,6 +53,8 @@ class SlowLink:
         self.rtt_s, self.mbit, self.login_s = rtt_s, mbit, login_s
         self.exchanges: list[Exchange] = []
         """Clear this list to start a new measurement."""
+        self.extra_rtt_s: dict[int, float] = {}
+        """The added round-trip time of single nodes, by real port."""
         self.is_dropped = False
         self._ports: dict[int, int] = {}
         self._servers: dict[int, asyncio.Server] = {}
@@ -183,12 +185,16 @@ class _Relay:
         self._pending: dict[bytes, Exchange] = {}
         self._has_logged_in = False
 
+    @property
+    def _rtt_s(self) -> float:
+        return self._link.rtt_s + self._link.extra_rtt_s.get(self._port, 0.0)
+
     async def run(
         self, requests: asyncio.StreamReader, client: asyncio.StreamWriter, tls: ssl.SSLContext | None
     ) -> None:
         for name in ("TCP", "TLS") if tls else ("TCP",):
             handshake = self._record(name, time.monotonic())
-            await asyncio.sleep(self._link.rtt_s)
+            await asyncio.sleep(self._rtt_s)
             await self._link.hang_if_dropped()
             handshake.end = time.monotonic()
         upstream = None
@@ -224,7 +230,7 @@ class _Relay:
             if direction == "up" and frame:
                 (key,) = struct.unpack_from(">h", frame, 4)
                 self._pending[frame[8:12]] = self._record(_NAMES.get(key, str(key)), read_at, len(frame))
-            await asyncio.sleep(read_at + self._link.rtt_s / 2 - time.monotonic())
+            await asyncio.sleep(read_at + self._rtt_s / 2 - time.monotonic())
             if not frame:
                 await self._link.hang_if_dropped()
                 raise EOFError

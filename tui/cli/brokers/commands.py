@@ -1,4 +1,4 @@
-"""The `ktui broker` commands, which check whether brokers are safe to stop, set log levels and unregister brokers."""
+"""The `ktui broker` commands, which find slow brokers, check for safe stops, set log levels and unregister brokers."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.csv_output import require_one_format
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
+from ktui.tui.cli.metrics_option import metrics_option, with_metrics
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
 from ktui.tui.cli.repeated_options import StrictCommand
@@ -16,7 +17,7 @@ from ktui.tui.cli.repeated_options import StrictCommand
 
 @click.group(cls=CommandGroup)
 def broker() -> None:
-    """Check if brokers are safe to stop, and set log levels."""
+    """Find slow brokers, check safe stops and set log levels."""
 
 
 unregister = ChangeCommand(
@@ -105,3 +106,36 @@ def check_safe_to_stop(
     run_command(
         lambda: check_safe_to_stop(target, ids, rack=rack, margin=margin, wait_s=wait_s, as_json=as_json)
     )
+
+
+@broker.command()
+@click.argument("broker_id", metavar="[ID]", required=False, type=click.IntRange(min=0))
+@click.option(
+    "--for",
+    "duration_s",
+    type=Seconds(min=2, max=3_600),
+    metavar="DURATION",
+    help="Stop measuring after this long.  [default: 10s, or until each metrics endpoint was read twice]",
+)
+@metrics_option
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@connection_options
+def why(
+    target: ConnectionConfig,
+    *,
+    broker_id: int | None,
+    duration_s: float | None,
+    broker_metrics: str | None,
+    as_json: bool,
+) -> None:
+    """Find slow brokers and the cause.
+
+    Times a small request to each broker, which reveals stalls but not slow disks or replication. With the brokers'
+    metrics, it also splits the latency of writes into phases. No records are written.
+
+    Exits 1 if a broker is slow, or else 2 if a broker could not be measured.
+    """
+    from ktui.tui.cli.brokers.why import diagnose_brokers
+
+    target = with_metrics(require_address(target), broker_metrics)
+    run_command(lambda: diagnose_brokers(target, broker_id, duration_s=duration_s, as_json=as_json))

@@ -1,0 +1,121 @@
+"""Probes every broker, and publishes the diagnosis of their response times and metrics."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import time
+from collections import defaultdict
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Final
+
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.latency.activity import ActivityLog
+from ktui.adapters.latency.diagnosis import diagnose
+from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
+from ktui.adapters.latency.probe import probe
+from ktui.adapters.latency.problems import SlowBrokerTracker
+from ktui.adapters.latency.responses import ResponseLog
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
+
+if TYPE_CHECKING:
+    from ktui.adapters.rates.exact import BrokerCounters
+    from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
+
+PERIOD_S: Final = 2.0
+_BROKERS_PER_PERIOD: Final = 30
+"""A larger cluster is probed less often, so that the cost stays the same."""
+_MAX_PACE: Final = 10.0
+
+
+class LatencyPoller:
+    """Measures the brokers' latency until it is cancelled. A broker that hangs delays only its own probes."""
+
+    def __init__(
+        self,
+        state: PollState,
+        snapshot: Callable[[], ClusterSnapshot],
+        metrics: MetricsPoller | None,
+        *,
+        period_s: float = PERIOD_S,
+        timeout_s: float = QUICK_TIMEOUT_S,
+    ) -> None:
+        """Subscribe to `metrics`, which the caller runs."""
+        self._state, self._snapshot, self._metrics = state, snapshot, metrics
+        self._base_period_s, self._timeout_s = period_s, timeout_s
+        self._responses: defaultdict[tuple[int, str | None, int | None], ResponseLog] = defaultdict(
+            ResponseLog
+        )
+        self._activity: defaultdict[int, ActivityLog] = defaultdict(ActivityLog)
+        self._probing: set[int] = set()
+        self._tracker = SlowBrokerTracker()
+        if metrics is not None:
+            metrics.on_reading = self._add_reading
+
+    async def run(self, publish: Callable[[LatencySnapshot], None] | None = None) -> None:
+        """Probe all brokers at the same instants, so that a delay on the shared network affects them alike."""
+        await self._state.is_oriented.wait()
+        self._probing.clear()
+        async with asyncio.TaskGroup() as tasks:
+            while True:
+                # With a fixed period, the probes could keep missing periodic stalls.
+                await asyncio.sleep(self._period_s() * random.uniform(0.5, 1.5) + self._state.must_wait_s())
+                if publish is not None:
+                    publish(self.assess())
+                for broker in self._snapshot().brokers:
+                    if broker.id not in self._probing:
+                        self._probing.add(broker.id)
+                        tasks.create_task(self._probe(broker))
+
+    def assess(self) -> LatencySnapshot:
+        """Diagnose the brokers from the measurements so far."""
+        snapshot, clock = self._snapshot(), time.monotonic()
+        for gone in self._responses.keys() - map(_identity, snapshot.brokers):
+            del self._responses[gone]
+        verdicts = diagnose(
+            [self._measurements(broker, clock) for broker in snapshot.brokers], snapshot.topics
+        )
+        return LatencySnapshot(verdicts, self._tracker.update(verdicts, clock, time.time()))
+
+    def _period_s(self) -> float:
+        size_factor = max(1.0, len(self._state.brokers) / _BROKERS_PER_PERIOD)
+        return self._base_period_s * size_factor * min(self._state.pace, _MAX_PACE)
+
+    async def _probe(self, broker: Broker) -> None:
+        log, pool = self._responses[_identity(broker)], self._state.pool
+        try:
+            if broker.state is not BrokerState.UP:
+                log.interrupt(f"the broker is {broker.state}")
+                self._activity.pop(broker.id, None)
+            elif broker.silent_since is not None:
+                log.interrupt("the broker is not responding")
+            elif not pool.silence_s(broker.id):  # Otherwise the liveness check needs the connection.
+                log.add(await probe(pool, broker.id, self._timeout_s), time.monotonic())
+        except AdapterError as error:
+            log.interrupt(str(error))
+        finally:
+            self._probing.discard(broker.id)
+
+    def _add_reading(self, broker: int, counters: BrokerCounters, read_at: float, next_in_s: float) -> None:
+        self._activity[broker].add(counters, read_at, next_in_s)
+
+    def _measurements(self, broker: Broker, clock: float) -> BrokerLatency:
+        log, metrics = self._responses[_identity(broker)], self._metrics
+        metrics_error = metrics.errors.get(broker.id) if metrics else None
+        if metrics_error:
+            self._activity.pop(broker.id, None)
+        return BrokerLatency(
+            broker.id,
+            log.summarise(clock, self._period_s()),
+            self._activity[broker.id].current(clock),
+            tuple(log.history_ms),
+            log.error,
+            metrics_error,
+            metrics.wait_s(broker.id) if metrics else None,
+        )
+
+
+def _identity(broker: Broker) -> tuple[int, str | None, int | None]:
+    """Return the key of a broker's history. At a new address, the broker may be at another distance."""
+    return broker.id, broker.host, broker.port
