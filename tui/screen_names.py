@@ -25,6 +25,7 @@ class ScreenName(StrEnum):
     LOG_LEVELS = "log-levels"
     MAY_STOP = "may-stop"
     UPGRADE = "upgrade"
+    LATENCY = "latency"
     GROUP = "group"
     WHY = "why"
     GROUP_HISTORY = "group-history"

@@ -36,6 +36,10 @@ class ActivityLog:
         self._expires_at = read_at + max_age_s(next_in_s)
         readings.append((read_at, counters))
 
+    @property
+    def has_reading(self) -> bool:
+        return bool(self._readings)
+
     def current(self, now: float) -> Activity | None:
         """Return the recent activity, or None without two readings of the same broker process."""
         return self._activity if now <= self._expires_at else None

@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import field
 from enum import StrEnum
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.rates.request_counters import Phase
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.rates.request_counters import Phase
 
 SLOW_MS: Final = 100.0
 """The smallest delay that can make a broker slow."""

@@ -31,14 +31,14 @@ async def measure_latency(
     `on_progress` receives the seconds that are left of the duration, and the wait for each awaited endpoint.
     """
     metrics, timeout_s = MetricsPoller(state, ExactRates(), snapshot), state.target.timeout_s
-    poller = LatencyPoller(state, snapshot, metrics, period_s=_PERIOD_S, timeout_s=timeout_s)
+    poller = LatencyPoller(state, snapshot, metrics, period_s=_PERIOD_S, is_patient=True)
     ends_at = time.monotonic() + (duration_s or DEFAULT_DURATION_S)
     async with asyncio.TaskGroup() as tasks:
         running = [tasks.create_task(poller.run()), tasks.create_task(metrics.run())]
         while True:
             await asyncio.sleep(_PROGRESS_INTERVAL_S)
             latency, left_s = poller.assess(), ends_at - time.monotonic()
-            waits = {} if duration_s else _awaited_endpoints(latency)
+            waits = {} if duration_s else _awaited_endpoints(poller, latency)
             awaits_probes = not duration_s and -left_s < MIN_SAMPLES * timeout_s and _lacks_probes(latency)
             if left_s <= 0 and not waits and not awaits_probes:
                 break
@@ -48,13 +48,11 @@ async def measure_latency(
     return latency
 
 
-def _awaited_endpoints(latency: LatencySnapshot) -> dict[int, float]:
+def _awaited_endpoints(poller: LatencyPoller, latency: LatencySnapshot) -> dict[int, float]:
     return {
         broker: each.metrics_wait_s
         for broker, each in latency.brokers.items()
-        if each.metrics_wait_s is not None
-        and not (each.activity or each.metrics_error)
-        and (each.response or not each.response_error)
+        if each.metrics_wait_s is not None and poller.awaits_metrics(each)
     }
 
 

@@ -10,14 +10,14 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
 from ktui.adapters.latency.activity import ActivityLog
 from ktui.adapters.latency.diagnosis import diagnose
 from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
 from ktui.adapters.latency.probe import probe
 from ktui.adapters.latency.problems import SlowBrokerTracker
 from ktui.adapters.latency.responses import ResponseLog
-from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, PollState
+from ktui.adapters.polling.poller import PollState
 
 if TYPE_CHECKING:
     from ktui.adapters.rates.exact import BrokerCounters
@@ -39,11 +39,11 @@ class LatencyPoller:
         metrics: MetricsPoller | None,
         *,
         period_s: float = PERIOD_S,
-        timeout_s: float = QUICK_TIMEOUT_S,
+        is_patient: bool = False,
     ) -> None:
-        """Subscribe to `metrics`, which the caller runs."""
+        """Subscribe to `metrics`, which the caller runs. `is_patient` gives all probes their own connections."""
         self._state, self._snapshot, self._metrics = state, snapshot, metrics
-        self._base_period_s, self._timeout_s = period_s, timeout_s
+        self._base_period_s, self._is_patient = period_s, is_patient
         self._responses: defaultdict[tuple[int, str | None, int | None], ResponseLog] = defaultdict(
             ResponseLog
         )
@@ -78,22 +78,33 @@ class LatencyPoller:
         )
         return LatencySnapshot(verdicts, self._tracker.update(verdicts, clock, time.time()))
 
+    def awaits_metrics(self, latency: BrokerLatency) -> bool:
+        """Return whether a broker's activity is still to come. A process that responds to nothing is not awaited."""
+        if latency.activity or latency.metrics_error or latency.broker not in self._state.up:
+            return False
+        return (
+            bool(latency.response) or not latency.response_error or self._activity[latency.broker].has_reading
+        )
+
     def _period_s(self) -> float:
         size_factor = max(1.0, len(self._state.brokers) / _BROKERS_PER_PERIOD)
         return self._base_period_s * size_factor * min(self._state.pace, _MAX_PACE)
 
     async def _probe(self, broker: Broker) -> None:
         log, pool = self._responses[_identity(broker)], self._state.pool
+        is_patient = self._is_patient or log.needs_patience or pool.silence_s(broker.id) > 0
         try:
-            if broker.state is not BrokerState.UP:
+            if broker.state is BrokerState.UP:
+                outcome = await probe(pool, broker.id, self._state.target.timeout_s if is_patient else None)
+                log.add(outcome, time.monotonic())
+            else:
                 log.interrupt(f"the broker is {broker.state}")
                 self._activity.pop(broker.id, None)
-            elif broker.silent_since is not None:
-                log.interrupt("the broker is not responding")
-            elif not pool.silence_s(broker.id):  # Otherwise the liveness check needs the connection.
-                log.add(await probe(pool, broker.id, self._timeout_s), time.monotonic())
         except AdapterError as error:
             log.interrupt(str(error))
+            log.needs_patience = (
+                error.is_silent if isinstance(error, ConnectError) else isinstance(error, NoResponseError)
+            )
         finally:
             self._probing.discard(broker.id)
 

@@ -13,6 +13,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.requests.api_versions import ping
 from ktui.adapters.common.errors import ConnectionLostError
+from ktui.adapters.polling.poller import QUICK_TIMEOUT_S
 from ktui.frozen import frozen
 
 _TICK_S: Final = 0.02
@@ -29,9 +30,13 @@ class Probe:
     has_timed_out: bool = False
 
 
-async def probe(pool: BrokerPool, broker: int, timeout_s: float) -> Probe:
-    """Send the request and time its response. Raises AdapterError if the broker cannot be reached."""
-    link = pool.link(broker, Lane.READ, timeout_s=timeout_s)
+async def probe(pool: BrokerPool, broker: int, patience_s: float | None = None) -> Probe:
+    """Send the request and time its response. Raises AdapterError if the broker cannot be reached.
+
+    By default, it borrows the pollers' connection for a short time. With `patience_s`, it waits on one of its own.
+    """
+    timeout_s = patience_s or QUICK_TIMEOUT_S
+    link = pool.link(broker, Lane.PROBE if patience_s else Lane.READ, timeout_s=timeout_s)
     await link.versions()
     with _ticking() as ticks, timed() as timing:
         try:
@@ -52,6 +57,7 @@ def _ticking() -> Iterator[list[float]]:
     """Collect times at which the event loop was running during the block."""
     loop = asyncio.get_running_loop()
     ticks: list[float] = []
+    timer: asyncio.TimerHandle
 
     def tick() -> None:
         nonlocal timer

@@ -11,6 +11,7 @@ from ktui.adapters.latency.probe import Probe
 MIN_SAMPLES: Final = 5
 _WINDOW_S: Final = 40.0
 _WINDOW_PERIODS: Final = 20
+_VERY_SLOW_MS: Final = 1_000.0
 _BASELINE_MINUTES: Final = 30
 _HISTORY_LENGTH: Final = 60
 _QUOTA_WINDOW_S: Final = 11.0
@@ -24,6 +25,8 @@ class ResponseLog:
         self.history_ms: deque[float | None] = deque(maxlen=_HISTORY_LENGTH)
         self.error: str | None = None
         """Why the last probe gave no response time."""
+        self.needs_patience = False
+        """Whether the last probe came close to the pollers' timeout."""
         self._recent: deque[tuple[float, float, bool]] = deque()
         self._fastest_by_minute: dict[int, float] = {}
         self._throttled_until = 0.0
@@ -38,6 +41,7 @@ class ResponseLog:
             self.error = "ktui was too busy to time the responses"
         else:
             self.error = f"no response within {probe.ms / 1000:g} s" if probe.has_timed_out else None
+            self.needs_patience = probe.ms >= _VERY_SLOW_MS
             self._recent.append((now, probe.ms, probe.has_timed_out))
             self.history_ms.append(probe.ms)
             minute, fastest = int(now // 60), self._fastest_by_minute

@@ -119,6 +119,7 @@ def slowed(real: Real, broker: int) -> Iterator[None]:
 def restart(real: Real, broker: int, properties: dict[str, str]) -> None:
     real.cluster.set_broker_properties(properties)
     real.cluster.inject_fault(FaultAction.RESTART, f"broker-{broker}")
+    real.cluster.set_broker_properties({})
     heal(real.cluster)
     real.done("partition", "elect", "--all-topic-partitions")
 
@@ -251,7 +252,7 @@ def test_a_broker_that_stays_slow_is_alerted_and_recorded(real: Real, tmp_path: 
     key, servers = "slow-broker:3", real.cluster.bootstrap_servers
     with (
         Webhook() as hook,
-        WatchProcess(tmp_path / "home", "-b", servers, "--webhook", hook.url),
+        WatchProcess(tmp_path / "home", "-b", servers, "--alert", hook.url),
         recording(real.cluster, tmp_path / "slow.ktui") as recorder,
     ):
         with slowed(real, 3):

@@ -60,6 +60,7 @@ class ScriptedFeed:
         assert self.on_picture is not None
         self.hear()
         picture = replace(self.picture, **parts, **({} if snapshot is None else {"snapshot": snapshot}))
+        self._problems.slow_brokers = picture.latency.slow_brokers
         problems = self._problems.check(
             picture.snapshot, picture.groups, picture.connectors, picture.transactions, now=self.clocks.wall()
         )

@@ -79,7 +79,7 @@ def _read_access() -> tuple[DataAccess, ...]:
     )
 
     return (
-        DataAccess("brokers and their state", (), "brokers", ("status", "doctor"),
+        DataAccess("brokers and their state", (), "brokers", ("status", "doctor", "broker why"),
              without="no permission is required"),
         DataAccess("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
              ("status", "broker safe-to-stop"), without="shown as unknown, with the reason"),
@@ -96,6 +96,7 @@ _PROBLEMS: Final = (
     ProblemKind.CLUSTER_UNREACHABLE, ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED,
     ProblemKind.LOG_DIRECTORY_FAILED, ProblemKind.DISK_FULL, ProblemKind.CERTIFICATE_ENDS,
     ProblemKind.INTERNAL_TOPIC_MISSING, ProblemKind.CLUSTER_MISMATCH, ProblemKind.BROKER_NOT_RESPONDING,
+    ProblemKind.SLOW_BROKER,
 )  # fmt: skip
 _QUORUM_PROBLEMS: Final = (
     ProblemKind.NO_CONTROLLER, ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.CONTROLLER_MISSING,
@@ -123,6 +124,10 @@ RESOURCE_TYPE: Final = ResourceType(
                word="safe-to-stop", argument=NODES, in_replay=False, under="brokers", leads=_safe_to_stop_location,
                keywords="rolling restart, rolling upgrade, restart broker, stop broker, shutdown, shut down, reboot, "
                "maintenance, upgrade, patch, bounce, roll, ok to stop"),
+        Screen("latency", "latency.view.LatencyView", "", "find out which broker is slow, and why", ("brokers",),
+               under="brokers",
+               keywords="slow broker, kafka is slow, response time, request latency, produce latency, request queue, "
+               "handler idle, gc pauses, jmx"),
         Screen("upgrade", "upgrade.view.UpgradeView", "", "check readiness for KRaft or a new release",
                ("brokers", "topics", "upgrade"), argument=Argument("[VERSION]"), in_replay=False, under="brokers",
                keywords="upgrade check, migrate to kraft, kraft migration, zookeeper migration, kafka 4, finalize, "

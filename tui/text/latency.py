@@ -56,6 +56,12 @@ def status_text(latency: BrokerLatency) -> str:
     return "throttling" if Cause.THROTTLED in latency.causes else "ok"
 
 
+def slow_brokers_text(latencies: Iterable[BrokerLatency]) -> str:
+    """Name the slow brokers, or return an empty string if there are none."""
+    slow = [each.broker for each in latencies if each.is_slow]
+    return f"{_name_brokers(slow)} {'is' if len(slow) == 1 else 'are'} slow" if slow else ""
+
+
 def verdict_text(latency: BrokerLatency) -> str:
     """Return the verdict on a broker as a sentence, with the reason if it is unknown."""
     if latency.doubt is Doubt.NOT_MEASURED:

@@ -33,6 +33,8 @@ class Lane(StrEnum):
     """Changes."""
     PRODUCE = "produce"
     """Records. A broker that enforces a produce quota ignores this connection for a while."""
+    PROBE = "probe"
+    """Timed requests to a broker that may take seconds to respond."""
 
     @property
     def carries_changes(self) -> bool:

@@ -23,6 +23,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.connectors import clusters
 from ktui.adapters.groups.history.lag import GroupHistory
 from ktui.adapters.groups.history.model import Generation
+from ktui.adapters.latency.model import LatencySnapshot
 from ktui.adapters.polling import last_writes, topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
@@ -44,6 +45,7 @@ from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, with_letters
 from tests.adapters.groups.causes import made_facts
+from tests.adapters.latency.measurements import STALLING, activity, diagnosed
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.support.clients.dead_letters import spring_headers
 from tests.support.queries import serve_records
@@ -202,6 +204,7 @@ def _publish_state(ui: Console) -> None:
         ),
         connectors=connect.connectors,
         transactions=_TRANSACTIONS,
+        latency=LatencySnapshot(diagnosed(activity(remote=40), (), (STALLING, activity(local=9)))),
         timeline=states.healthy().timeline,
     )
 

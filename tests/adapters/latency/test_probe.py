@@ -1,0 +1,43 @@
+"""A probe times the broker, and not ktui or its quota."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from types import SimpleNamespace
+
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.latency.probe import Probe, probe
+from ktui.adapters.latency.responses import ResponseLog
+
+
+async def probe_stub(throttle_ms: int = 0) -> Probe:
+    async def versions() -> dict[int, VersionRange]:
+        return {18: VersionRange(0, 4)}
+
+    async def request(*_: object, **__: object) -> bytes:
+        await asyncio.sleep(0.03)
+        return bytes(6) + throttle_ms.to_bytes(4)
+
+    link = SimpleNamespace(versions=versions, request=request)
+    return await probe(SimpleNamespace(link=lambda *_, **__: link), 1, 2.0)
+
+
+async def test_a_response_that_arrives_while_ktui_is_paused_is_not_timed() -> None:
+    asyncio.get_running_loop().call_soon(time.sleep, 0.2)
+    assert (await probe_stub()).ms is None
+
+
+async def test_responses_are_ignored_while_a_quota_may_mute_the_connection() -> None:
+    log = ResponseLog()
+    log.add(await probe_stub(throttle_ms=900), 0)
+    for now in range(1, 20):
+        log.add(Probe(900.0 if now < 11 else 2.0), now)
+    assert log.summarise(20, 1).upper_quartile_ms == 2
+
+
+def test_timeouts_alone_are_not_a_response_time() -> None:
+    log = ResponseLog()
+    for now in range(10):
+        log.add(Probe(2_000.0, has_timed_out=True), now)
+    assert log.summarise(10, 1) is None

@@ -1,0 +1,38 @@
+"""Response times on the Brokers screen, and the ways to a slow broker's diagnosis."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.latency.model import Cause, LatencySnapshot, SlowBroker
+from ktui.tui.problems.descriptions import shell_step
+from tests.adapters.latency.measurements import STALLING, activity, diagnosed
+from tests.tui.builders import NOW, small, without_broker_2
+from tests.tui.harness import console
+
+BUSY = activity(handler_idle=0.03, request_queue=165, topic_shares=(("clicks", 0.84),))
+LATENCY = LatencySnapshot(
+    diagnosed(activity(remote=187), (STALLING, BUSY), activity()),
+    (SlowBroker(2, NOW - 90, Cause.HANDLERS_BUSY),),
+)
+
+
+@pytest.mark.parametrize(
+    ("keys", "shown"), [(("2", "j", "W"), "180ms"), (("5", "enter"), "broker 2 is slow")]
+)
+async def test_a_slow_broker_leads_to_its_diagnosis(keys: tuple[str, ...], shown: str) -> None:
+    async with console(small()) as ui:
+        ui.feed.give(latency=LATENCY)
+        await ui.press(keys[0])
+        await ui.until(lambda: shown in "".join(ui.lines))
+        await ui.press(*keys[1:])
+        await ui.until(lambda: "3% idle" in "".join(ui.lines))
+        assert "clicks 84%" in " ".join(" ".join(ui.lines).split())
+
+
+async def test_the_warning_suggests_the_command_and_yields_to_an_outage() -> None:
+    async with console(small()) as ui:
+        ui.feed.give(latency=LATENCY)
+        assert shell_step(ui.feed.picture.problems.by_key["slow-broker:2"]) == "ktui broker why 2"
+        ui.feed.give(without_broker_2(small()))
+        assert "slow-broker:2" not in ui.feed.picture.problems.by_key

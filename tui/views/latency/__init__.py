@@ -1,0 +1,1 @@
+"""The screen that shows which broker is slow, and why."""
