@@ -54,6 +54,11 @@ def activity_between(before: BrokerCounters, after: BrokerCounters, seconds: flo
     total = new.produce.get(Phase.TOTAL, Timer())
     throttles = (times.get(Phase.THROTTLE), _current_ms(old.fetch_throttle, new.fetch_throttle))
     gc_s = sum(new.gc_s.values()) - sum(old.gc_s.values())
+    # A broker creates a topic's counter on the first write.
+    bytes_in = {
+        name: max(count - before.topic_bytes_in.get(name, 0), 0)
+        for name, count in after.topic_bytes_in.items()
+    }
     return Activity(
         produce_requests=_new_requests(old.produce.get(Phase.TOTAL, Timer()), total),
         produce_ms={phase: ms for phase, ms in times.items() if ms is not None},
@@ -62,7 +67,7 @@ def activity_between(before: BrokerCounters, after: BrokerCounters, seconds: flo
         handler_idle=rates.handler_idle,
         network_idle=new.network_idle,
         gc_share=min(gc_s / seconds, 1.0) if old.gc_s and new.gc_s else None,
-        topic_shares=_largest_shares(rates.topic_bytes_in),
+        topic_shares=_largest_shares(bytes_in),
         client_shares=_largest_shares(new.client_bytes_in),
         throttled_clients=tuple(sorted(new.throttled_clients)),
     )

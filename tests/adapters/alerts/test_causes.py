@@ -26,11 +26,13 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, ConnectorsSnapshot
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
+from ktui.adapters.latency.model import LatencySnapshot
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.adapters.transactions.model import TransactionsSnapshot
+from tests.adapters.latency.measurements import FAST, diagnosed
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, up
 from tests.tui import builders
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, without_broker_2
@@ -76,7 +78,8 @@ def test_a_fenced_broker_is_the_same_cause_as_a_missing_one() -> None:
 def test_nothing_is_well_before_anything_is_known(kind: ProblemKind) -> None:
     assert not is_confirmed_recovered(kind, "1", ClusterState(), LONG_S)
     scanned = replace(picture(small(), view()), transactions=TransactionsSnapshot(scanned_at=NOW))
-    assert is_confirmed_recovered(kind, "1", scanned, LONG_S)
+    measured = replace(scanned, latency=LatencySnapshot(diagnosed(FAST)))
+    assert is_confirmed_recovered(kind, "1", measured, LONG_S)
 
 
 def test_a_topic_is_not_well_because_its_trouble_is_listed_with_a_broker_now() -> None:

@@ -62,6 +62,12 @@ def test_the_mean_covers_only_new_requests_of_the_same_process() -> None:
     assert log.current(400).produce_ms == {Phase.TOTAL: 3}
 
 
+def test_a_topic_that_is_first_written_between_the_readings_is_counted() -> None:
+    after = BrokerCounters(topic_bytes_in={"old": 110, "new": 90})
+    activity = activity_between(BrokerCounters(topic_bytes_in={"old": 100}), after, 5)
+    assert activity.topic_shares == (("new", 0.9), ("old", 0.1))
+
+
 def test_concurrent_collection_is_not_a_pause() -> None:
     def collected(cycles_s: int, pauses_s: int) -> BrokerCounters:
         name = "jvm_gc_collection_seconds_sum"

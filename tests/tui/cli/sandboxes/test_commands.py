@@ -145,6 +145,7 @@ def test_the_document_of_status(tmp_path: Path) -> None:
         CliRunner().invoke(sandbox, ["status", "--json", "--data-dir", str(tmp_path / "k")]).stdout
     )
     assert document["nodes"][0] == {
+        "metrics_url": None,
         "name": "broker-1", "role": "broker", "id": 1, "host": "127.0.0.1", "port": 20_000, "pid": os.getpid(),
         "controller_port": None,
         "state": "running",
