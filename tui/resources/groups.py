@@ -110,7 +110,7 @@ RESOURCE_TYPE: Final = ResourceType(
                "lag over time, lag spike"),
     ),
     (
-        Command("why-here", "W", "diagnose lag", "find out why the group is lagging", HelpGroup.MOVING,
+        Command("why-here", "W", "diagnose lag", "find out why a group lags or a broker is slow", HelpGroup.MOVING,
                 aliases=("diagnose",), destination=_diagnosis_location, is_remedy=True, is_local=True, in_replay=False,
                 where=_SELECT,
                 keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause, "

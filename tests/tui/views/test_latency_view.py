@@ -30,6 +30,15 @@ async def test_a_slow_broker_leads_to_its_diagnosis(keys: tuple[str, ...], shown
         assert "clicks 84%" in " ".join(" ".join(ui.lines).split())
 
 
+async def test_response_times_push_no_column_off_a_narrow_screen() -> None:
+    async with console(small(), first_screen="brokers") as ui:
+        await ui.until(lambda: "DISK" in ui.lines[3])
+        before = set(ui.lines[3].split())
+        ui.feed.give(latency=LATENCY)
+        await ui.until(lambda: "RESPONSE" in ui.lines[3])
+        assert before < set(ui.lines[3].split())
+
+
 async def test_the_warning_suggests_the_command_and_yields_to_an_outage() -> None:
     async with console(small()) as ui:
         ui.feed.give(latency=LATENCY)

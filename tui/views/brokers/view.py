@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping, Sequence
-from typing import ClassVar
+from dataclasses import replace
+from typing import ClassVar, Final
 
 from textual import on
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import RATE, RateRenderer
+from ktui.tui.cells.response_times import response_cell, response_column
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.text.latency import slow_brokers_text
 from ktui.tui.views.balance.banner import BalanceBanner
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.brokers.details import BrokerDetails
@@ -25,8 +29,10 @@ from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
-from ktui.widgets.tables.rows import RowModel, TupleModel
-from ktui.widgets.text.cells import ColumnSpec, Line
+from ktui.widgets.tables.rows import Row, RowModel, TupleModel
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
+
+_RESPONSE_AT: Final = [column.key for column in brokers.COLUMNS].index("leaders")
 
 
 class BrokersView(DetailedTableView):
@@ -35,6 +41,7 @@ class BrokersView(DetailedTableView):
     ABOUT = HelpPage(
         "Broker states, the active controller and the balance of load.",
         (
+            ("RESPONSE", "median time of a small request; no disk or replication"),
             ("LEADERS", "partitions that the broker leads; REPLICAS: all it hosts"),
             ("OUT OF SYNC", "replicas on this broker that are not in the ISR"),
             ("SKEW", "how far the broker's leader count is from the average"),
@@ -45,6 +52,7 @@ class BrokersView(DetailedTableView):
         ),
         (
             ("open", "show the broker's partitions, largest first"),
+            ("why-here", "find out if the broker is slow, and why"),
             ("describe", "show the broker's configs and log directories"),
             ("history", "show the broker's events"),
             ("balance", "even out the disks; marked brokers receive the replicas"),
@@ -56,6 +64,7 @@ class BrokersView(DetailedTableView):
         "may-stop": "safe to stop?",
         "move": "reassign",
         "balance": "balance",
+        "why-here": "latency",
         "elect": "elect leaders",
         "edit-config": "config",
         "log-levels": "log levels",
@@ -105,9 +114,15 @@ class BrokersView(DetailedTableView):
         state, snapshot = self.state, self.state.snapshot
         renderer = state.rate_renderer(self.spark_width, lambda: [broker.id for broker in snapshot.brokers])
         order = self._stable_order(renderer)
-        return TupleModel(
-            brokers.rows(snapshot, state.times, state.now(), self.sort, look=renderer, order=order)
-        )
+        rows = brokers.rows(snapshot, state.times, state.now(), self.sort, look=renderer, order=order)
+        return TupleModel([*map(self._with_response_time, rows, order)])
+
+    def _with_response_time(self, row: Row, broker: int) -> Row:
+        """Insert the RESPONSE cell, unless nothing is measured, as in a replay."""
+        if not (measured := self.cluster_state.latency.brokers):
+            return row
+        cell = response_cell(measured.get(broker), _response_spark_width(self.spark_width))
+        return replace(row, cells=(*row.cells[:_RESPONSE_AT], cell, *row.cells[_RESPONSE_AT:]))
 
     def _stable_order(self, renderer: RateRenderer) -> Sequence[int]:
         """Return the broker IDs in sort order. An order by rate is reused for a while, so that rows do not jump."""
@@ -124,7 +139,22 @@ class BrokersView(DetailedTableView):
         return order
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return brokers.columns(spark_width, has_counters=bool(self.state.rates.exact))
+        """Return the columns. RESPONSE takes the space that ID and STATE do not need while all brokers are up."""
+        columns = list(brokers.columns(spark_width, has_counters=bool(self.state.rates.exact)))
+        if measured := self.cluster_state.latency.brokers:
+            snapshot, response = self.state.snapshot, response_column(_response_spark_width(spark_width))
+            if all(broker_health(snapshot, broker).is_up for broker in snapshot.brokers):
+                widths = {"id": max(3, len(str(max(measured)))), "state": len("STATE")}
+                columns = [replace(each, width=widths.get(each.key, each.width)) for each in columns]
+            else:
+                response = replace(response, rank=2)
+            columns.insert(_RESPONSE_AT, response)
+        return tuple(columns)
+
+    def priority_keys(self) -> Mapping[str, str]:
+        """Return the key bar's commands, with the diagnosis first while a broker is slow."""
+        has_slow_broker = any(each.is_slow for each in self.cluster_state.latency.brokers.values())
+        return {"why-here": "latency", **self.KEYS} if has_slow_broker else self.KEYS
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows with the matching columns. After the screen opens, select a newly unhealthy broker."""
@@ -156,7 +186,8 @@ class BrokersView(DetailedTableView):
         super().update_view()
 
     def title(self) -> Line:
-        return brokers.title(self.state.snapshot)
+        slow = slow_brokers_text(self.cluster_state.latency.brokers.values())
+        return (*brokers.title(self.state.snapshot), TextRun(slow and f"  {slow}", Tone.WARN))
 
     def empty_text(self, model: RowModel) -> str:
         return "No brokers found yet."
@@ -167,7 +198,7 @@ class BrokersView(DetailedTableView):
         if self._balance.has_balance:
             offered |= {"cancel-balance"}
         if isinstance(self.table.cursor_key, int):
-            offered |= {"open", "describe", "edit-config", "move"}
+            offered |= {"open", "describe", "edit-config", "move", "why-here"}
         return offered
 
     def run_command(self, name: str) -> None:
@@ -177,6 +208,13 @@ class BrokersView(DetailedTableView):
             self.post_message(Navigate(Location(ScreenName.BROKER_SETTINGS, key)))
         else:
             super().run_command(name)
+
+    def location_for_command(self, command: str) -> Location | None:
+        """Return the selected broker's latency for `why-here`."""
+        key = self.table.cursor_key
+        if command == "why-here" and isinstance(key, int):
+            return Location(ScreenName.LATENCY, key)
+        return super().location_for_command(command)
 
     def resource_for(self, key: Hashable) -> SelectedBroker | None:
         """Return the broker with this ID."""
@@ -197,3 +235,7 @@ class BrokersView(DetailedTableView):
         event.stop()
         if isinstance(event.key, int):
             self.post_message(Navigate(Location(ScreenName.BROKER, event.key)))
+
+
+def _response_spark_width(spark_width: int) -> int:
+    return max(3, spark_width // 2)
