@@ -108,6 +108,7 @@ metrics = { 1 = "http://b1:7071/metrics" }
         ("[profiles.a]\nzookeeper='h:1'\ntraffic_bytes_per_s = 5", "traffic_bytes_per_s: must be at least 10000"),
         ("[profiles.a]\nzookeeper='h:1'\nmetrics = {x = 'http://h'}", "metrics.x: must be a broker ID"),
         ("[profiles.a]\nzookeeper='h:1'\nmetrics = {1 = 'ftp://h'}", "must be an http or https URL"),
+        ("[profiles.a]\nzookeeper='h:1'\nmetrics = 'http://h/metrics'", "with {host} or {id}"),
         ("[profiles.a]\nzookeeper='h:1'\nmasks = {x = '.card'}", "line 3: profiles.a.masks.x: must be true, or a list"),
         ("[profiles.a]\nzookeeper='h:1'\nschema_registry = 'h:1'", "line 3: profiles.a.schema_registry: "),
         ("[profiles.a]\nzookeeper='h:1'\nschemas = {x = '#A'}",
