@@ -9,7 +9,7 @@ from typing import Final
 from ktui.adapters.latency.diagnosis import unchecked_causes
 from ktui.adapters.latency.model import Activity, BrokerLatency, Cause, Doubt
 from ktui.adapters.rates.request_counters import Phase
-from ktui.tui.text.formats import age, first_few
+from ktui.tui.text.formats import age, first_few, ids
 from ktui.tui.text.sanitise import safe
 
 PHASE_TITLES: Final = {
@@ -140,7 +140,7 @@ def not_checked(latencies: Iterable[BrokerLatency]) -> list[str]:
     for latency in latencies:
         for gap in _gaps(latency):
             brokers[gap].append(latency.broker)
-    return [f"{what} on {_name_brokers(ids)}: {reason}" for (what, reason), ids in brokers.items()]
+    return [f"{what} on {_name_brokers(affected)}: {reason}" for (what, reason), affected in brokers.items()]
 
 
 def _gaps(latency: BrokerLatency) -> Iterator[tuple[str, str]]:
@@ -182,4 +182,4 @@ def describe_wait(wait_s: float) -> str:
 
 
 def _name_brokers(brokers: Sequence[int]) -> str:
-    return f"{'broker' if len(brokers) == 1 else 'brokers'} {', '.join(map(str, brokers))}"
+    return f"{'broker' if len(brokers) == 1 else 'brokers'} {ids(brokers)}"
