@@ -10,9 +10,9 @@ from typing import Final
 
 SCREENS: Final = (
     "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "tail", "quorum", "connectors",
-    "moves", "acls", "users", "quotas", "schemas", "transactions",
+    "moves", "latency", "acls", "users", "quotas", "schemas", "transactions",
 )  # fmt: skip
 RECORDED: Final = (
-    "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "quorum", "connectors",
+    "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "quorum", "connectors", "latency",
 )  # fmt: skip
 """The screens that a recording has data for."""
