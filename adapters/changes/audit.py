@@ -74,7 +74,8 @@ class AuditLog:
         except OSError as error:
             raise GuardError(
                 GuardName.AUDIT,
-                f"Cannot write to the audit log {self.path} ({_describe_os_error(error)}). Nothing was changed.",
+                f"Cannot write to the audit log {self.path} ({_describe_os_error(error)}). "
+                "Set XDG_STATE_HOME to a writable directory. Nothing was changed.",
             ) from error
 
     def write_result(self, intent: AuditIntent, outcome: str, detail: str) -> str | None:

@@ -6,7 +6,7 @@ import re
 from typing import Final
 
 _SECRET: Final = re.compile(
-    r"""(?:[\w."'-]*(?:password|secret|jaas|keystore\.key|key\.pem|token)[\w."'-]*|\b(?:command|alerts)["']?|\bvia["']?(?!\s*=\s*["'](?:ssh|socks5h?|http):))\s*=\s*(?P<value>.*)""",
+    r"""(?:(?<![\w."'-])(?>[\w."'-]*(?:password|secret|jaas|keystore\.key|key\.pem|token))[\w."'-]*+|\b(?:command|alerts)["']?|\bvia["']?(?!\s*=\s*["'](?:ssh|socks5h?|http):))\s*=\s*(?P<value>.*)""",
     re.IGNORECASE,
 )
 _CLIENT_TABLE: Final = re.compile(r"""^\s*\[[^\]]*(?:\b|_)client["']?\s*[\].]""")
@@ -18,17 +18,17 @@ _DOTTED_CLIENT_SETTING: Final = re.compile(
 )
 """A client setting that is written outside its table, such as `client.sasl.username = …`."""
 _INLINE_CLIENT_TABLE: Final = re.compile(r"""(?:\b|_)client["']?\s*=\s*(?P<value>\{.*)""")
-_KEY: Final = re.compile(r"""["']?(?P<key>[\w.-]+)["']?\s*=""")
+_KEY: Final = re.compile(r"""(?<![\w.-])(?P<key>[\w.-]++)["']?\s*=""")
 _SAFE_KEYS: Final = frozenset({
     "security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username", "sasl.kerberos.service.name",
     "sasl.oauthbearer.scope", "ssl.truststore.location", "ssl.truststore.type", "ssl.truststore.certificates",
     "ssl.keystore.location", "ssl.keystore.type", "ssl.keystore.certificate.chain", "ssl.ca.location", "ssl.ca.pem",
     "ssl.certificate.location", "ssl.certificate.pem", "ssl.key.location", "ssl.endpoint.identification.algorithm",
-    "client.id", "client.rack", "env", "file", "prompt",
+    "sasl.kerberos.keytab", "sasl.kerberos.principal", "client.id", "client.rack", "env", "file", "prompt",
 })  # fmt: skip
 """The client settings that may be shown. All others are redacted, because a misspelled name may hold a password."""
 _SOURCE: Final = re.compile(r"\{\s*(?:env|file|prompt)\s*=[^{}]*\}\s*(?:#.*)?$")
-_URL_LOGIN: Final = re.compile(r"(?P<scheme>\w+://)[^/\s\"']+@")
+_URL_LOGIN: Final = re.compile(r"\b(?P<scheme>\w++://)[^/\s\"']+@")
 _MULTILINE_START: Final = re.compile(r"""(?:\{\s*command\s*=\s*)?(?P<mark>\"{3}|'{3}|\[)(?P<rest>.*)""")
 """The start of a value that can span several lines."""
 _MULTILINE_ENDS: Final = {

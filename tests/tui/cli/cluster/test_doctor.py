@@ -208,3 +208,8 @@ def test_the_address_of_a_webhook_is_a_secret_also_where_it_must_not_stand() -> 
     for value in ('"https://hooks.example/hunter2"', '[\n  "https://hooks.example/hunter2",\n]'):
         assert redact_config(f"alerts = {value}\nutc = true") == "alerts = ***\nutc = true\n"
     assert "HOOK" in redact_config('alerts = { env = "HOOK" }')
+
+
+def test_redaction_is_not_quadratic_in_the_length_of_a_word() -> None:
+    word = "token" * 40_000
+    assert redact_config(f"{word}\n{word} = 1") == f"{word}\n{word} = ***\n"
