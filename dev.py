@@ -16,10 +16,16 @@ from pathlib import Path
 
 MIN_PYTHON = (3, 11)
 if sys.version_info < MIN_PYTHON:
-    newer = [name for name in ("python3.14", "python3.13", "python3.12", "python3.11") if shutil.which(name)]
-    hint = "try: " + newer[0] + " dev.py" if newer else "install a newer Python and run dev.py with it"
+    # Try each candidate first: a version manager's shim can exist without its Python.
+    probe = f"import sys; sys.exit(sys.version_info < {MIN_PYTHON})"
+    for newer in filter(None, map(shutil.which, ("python3.14", "python3.13", "python3.12", "python3.11"))):
+        if subprocess.call([newer, "-c", probe], stderr=subprocess.DEVNULL) == 0:
+            os.execv(newer, [newer, *sys.argv])
     this = ".".join(str(number) for number in sys.version_info[:2])
-    sys.exit(f"ktui requires Python 3.11 or newer, but this is {this}: {hint}")
+    sys.exit(
+        f"ktui requires Python 3.11 or newer, but this is {this} and the PATH has no newer one. Install one, "
+        "or run `python3 dev.py bundle` on another host to build an archive that needs no Python"
+    )
 try:
     import ensurepip  # noqa: F401
     import fcntl
@@ -39,6 +45,7 @@ VENV_MARKER = VENV / "made-by-dev.py"
 PROGRAM_LOCK = ROOT / "locks/requirements.lock"
 RUN_LOCK = ROOT / "locks/requirements-run.lock"
 DEVELOPER_LOCK = ROOT / "locks/requirements-dev.lock"
+BUNDLE_LOCK = ROOT / "locks/requirements-bundle.lock"
 DIST = ROOT / "dist"
 LINKS = [f"src/ktui/{folder}" for folder in ("adapters", "tui", "widgets")]
 PARALLEL_OPTIONS = ("-n", "2", "--dist", "loadscope", "--no-loadscope-reorder")
@@ -357,6 +364,12 @@ def command_dist(arguments: list[str]) -> None:
         log_step(f"done: {wheel.relative_to(ROOT)}, {sdist.relative_to(ROOT)}")
 
 
+def command_bundle(arguments: list[str]) -> None:
+    """Build a Linux archive that needs no Python in dist/ (requires micromamba)"""
+    os.chdir(ROOT)
+    exec_command([sys.executable, "-m", "tests.tools.bundle", *arguments])
+
+
 def command_lock(arguments: list[str]) -> None:
     """Regenerate the lock files from pyproject.toml (--upgrade for the newest versions)"""
     with tempfile.TemporaryDirectory(prefix="ktui-lock-") as temporary:
@@ -369,12 +382,16 @@ def command_lock(arguments: list[str]) -> None:
         common = [uv, "pip", "compile", "pyproject.toml", *options.split()]
         common += ["--custom-compile-command", "python3 dev.py lock"]
         # Kerberos is left out: its package is compiled, with headers that few machines have.
-        extras = [f"--extra={name}" for name in ("sandbox", "registry", "zookeeper-sasl", "msk-iam", "serve")]
-        base, run = (["--constraints", str(path.relative_to(ROOT))] for path in (PROGRAM_LOCK, RUN_LOCK))
+        bundled = [f"--extra={name}" for name in ("registry", "zookeeper-sasl", "msk-iam")]
+        base, run, developer = (
+            ["--constraints", str(path.relative_to(ROOT))]
+            for path in (PROGRAM_LOCK, RUN_LOCK, DEVELOPER_LOCK)
+        )
         for path, choice in (
             (PROGRAM_LOCK, []),
             (RUN_LOCK, ["--extra", "sandbox", "--group", "editable", *base]),
-            (DEVELOPER_LOCK, [*extras, "--group", "dev", *run]),
+            (DEVELOPER_LOCK, [*bundled, "--extra=sandbox", "--extra=serve", "--group", "dev", *run]),
+            (BUNDLE_LOCK, [*bundled, *developer]),
         ):
             into = ["--output-file", str(path.relative_to(ROOT))]
             run_captured([*common, *choice, *arguments, *into], f"locking {path.name}")

@@ -46,7 +46,7 @@ def test_version_is_the_installed_one() -> None:
     assert installed == ktui.__version__
 
 
-@pytest.mark.parametrize("name", LOCKS)
+@pytest.mark.parametrize("name", [*LOCKS, "requirements-bundle.lock"])
 def test_lock_is_pinned_hashed_and_tells_nothing_of_where_it_was_made(name: str) -> None:
     text = (ROOT / "locks" / name).read_text()
     entries = re.findall(r"^[a-z0-9].*\n(?:[ ].*\n)*", text, re.MULTILINE)
@@ -56,11 +56,12 @@ def test_lock_is_pinned_hashed_and_tells_nothing_of_where_it_was_made(name: str)
 
 
 def test_developers_run_the_versions_that_are_shipped() -> None:
-    shipped, run, developers = (
+    shipped, run, developers, bundled = (
         set(re.findall(r"^([a-z0-9.-]+==\S+)", (ROOT / "locks" / name).read_text(), re.MULTILINE))
-        for name in LOCKS
+        for name in (*LOCKS, "requirements-bundle.lock")
     )
     assert shipped <= run <= developers
+    assert shipped <= bundled <= developers
     declared = {re.split(r"[<>=]", line)[0] for line in PROJECT["dependencies"]}
     assert declared <= {entry.split("==")[0] for entry in shipped}
 

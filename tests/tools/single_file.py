@@ -5,9 +5,11 @@ As a program: ``python tests/tools/single_file.py ELSEWHERE FILE``; ELSEWHERE ho
 
 from __future__ import annotations
 
+import io
 import os
 import subprocess
 import sys
+import zipfile
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
@@ -46,7 +48,21 @@ def make(elsewhere: Path, file: Path) -> str:
     ]
     command = [sys.executable, "-m", "shiv", "--site-packages", site_packages, *how, "--output-file", file]
     said += run(command, {**os.environ, "PYTHONPATH": str(shiv)}, elsewhere)
-    return "" if file.exists() else said
+    if not file.exists():
+        return said
+    add_startup_checks(file)
+    return ""
+
+
+def add_startup_checks(file: Path) -> None:
+    """Replace shiv's `__main__` module. Its own hook, the preamble, runs only after the file is unpacked."""
+    template = Path(__file__).with_name("single_file_main.py").read_text()
+    main = template.replace("@PYTHON_VERSION@", f"{sys.version_info[0]}.{sys.version_info[1]}")
+    original = io.BytesIO(file.read_bytes())
+    file.write_bytes(original.readline())  # the shebang
+    with zipfile.ZipFile(original) as source, zipfile.ZipFile(file, "a") as target:
+        for member in source.infolist():
+            target.writestr(member, main if member.filename == "__main__.py" else source.read(member))
 
 
 def failures(elsewhere: Path, file: Path) -> list[str]:
