@@ -28,7 +28,7 @@ REAL_SERVERS_TIMEOUT_S = 1800
 ROUNDS = ("kraft", "zookeeper", "own clusters", "no servers", "benchmarks")
 MORE_FROM = "tests/integration/test_n"
 """The files from here on are the second half of those on KRaft."""
-HIDDEN_PREFIXES = ("KTUI_", "TEXTUAL", "CLICOLOR")
+HIDDEN_PREFIXES = ("KTUI_", "TEXTUAL", "CLICOLOR", "KAFKA_OPTS", "KAFKA_HOME", "CONFLUENT_HOME")
 HIDDEN = ("NO_COLOR", "FORCE_COLOR", "COLORTERM", "COLORFGBG", "COLUMNS", "LINES")
 OWN_FOLDERS = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_RUNTIME_DIR")
 own_folders = pytest.StashKey[Path]()

@@ -13,7 +13,8 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
+from ktui.adapters.authentication.jaas import LoginModule, format_jaas, parse_jaas
+from ktui.adapters.authentication.jaas_file import LOGIN_CONFIG, kafka_opts_jaas_file, read_login_module
 from ktui.adapters.authentication.property_aliases import with_java_names
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import (
@@ -72,7 +73,7 @@ def read_security(path: str | Path) -> Security:
     """
     entries, as_java = read_properties_variants(path)
     security = replace(
-        security_from_properties(_java_values(entries, str(path))), reread=partial(read_security, path)
+        security_from_properties(_file_values(entries, str(path))), reread=partial(read_security, path)
     )
     if as_java is None or not isinstance(security.login, PasswordLogin):
         return security
@@ -93,6 +94,43 @@ def parse_security(text: str, what: str) -> Security:
 def _java_values(entries: Mapping[str, PropertyEntry], what: str) -> PropertyValues:
     """Translate the entries to Java's property names, and wrap them for typed access."""
     return PropertyValues(with_java_names(entries, what), what)
+
+
+def _file_values(entries: Mapping[str, PropertyEntry], path: str) -> PropertyValues:
+    """Return a file's properties, with the login module from `KAFKA_OPTS` if they need it.
+
+    Only files get this fallback, so that pasted text cannot send the user's credentials to its brokers.
+    """
+    java = dict(with_java_names(entries, path))
+    if (module := kafka_opts_login(PropertyValues(java, path))) is not None:
+        java[_JAAS] = PropertyEntry(format_jaas(module), 0)
+        path = f"{path} with {kafka_opts_jaas_file()}"
+    return PropertyValues(java, path)
+
+
+def kafka_opts_login(properties: PropertyValues) -> LoginModule | None:
+    """Return `KafkaClient` from the JAAS file that `KAFKA_OPTS` names, if SASL is configured without credentials.
+
+    Raises ConfigError if that file is needed but unusable.
+    """
+    path = kafka_opts_jaas_file()
+    if path is None or not (properties.text("security.protocol") or "").upper().startswith("SASL"):
+        return None
+    expected = login_module_name(properties.text(_MECHANISM) or Mechanism.GSSAPI)
+    if not expected or any(map(properties.text, (_JAAS, _CLIENT_ID, _ASSERTION))):
+        return None
+    try:
+        module = read_login_module(path, ["KafkaClient"], expected)
+    except ConfigError as error:
+        raise ConfigError(f"KAFKA_OPTS: {error}") from None
+    if module is None:
+        raise properties.error(_JAAS, f"not set, and {path} (KAFKA_OPTS) has no KafkaClient section")
+    return module
+
+
+def login_module_name(mechanism: str) -> str:
+    """Return the simple class name of a mechanism's login module, or an empty string if Kafka has none."""
+    return next((name for known, name in _MODULES.items() if known == mechanism.upper()), "")
 
 
 def security_from_properties(properties: PropertyValues) -> Security:
@@ -127,10 +165,13 @@ def parse_sasl_login(properties: PropertyValues) -> PasswordLogin | OAuthLogin |
         )
     mechanism = _parse_mechanism(properties)
     has_id = properties.text(_CLIENT_ID) is not None or properties.text(_ASSERTION) is not None
-    if properties.text(_JAAS) is None and not (mechanism is Mechanism.OAUTHBEARER and has_id):
+    uses_ticket = mechanism is Mechanism.GSSAPI and properties.text(_SERVICE) is not None
+    if properties.text(_JAAS) is None and not (
+        uses_ticket or (mechanism is Mechanism.OAUTHBEARER and has_id)
+    ):
         reason = (
-            f"required for {mechanism}. Copy the login module entry from your JAAS file (the one named in "
-            "KAFKA_OPTS) into this property"
+            f"required for {mechanism}. Set this property, or use -c with a JAAS file in "
+            f"KAFKA_OPTS (-D{LOGIN_CONFIG}=FILE)"
         )
         raise properties.error(_JAAS, reason)
     options = _jaas_options(properties, mechanism, _MODULES[mechanism])
@@ -150,9 +191,12 @@ def parse_sasl_login(properties: PropertyValues) -> PasswordLogin | OAuthLogin |
 
 
 def _parse_mechanism(properties: PropertyValues) -> Mechanism:
-    """Return the value of `sasl.mechanism`. Raises ConfigError if it is missing or unsupported."""
+    """Return `sasl.mechanism`, which only Kerberos settings may omit. Raises ConfigError."""
     name = properties.text(_MECHANISM)
     if name is None:
+        jaas = properties.text(_JAAS)
+        if _MODULES[Mechanism.GSSAPI] in jaas if jaas else properties.text(_SERVICE):
+            return Mechanism.GSSAPI
         raise properties.error(
             _MECHANISM,
             f"not set (Java clients default to GSSAPI); set it to one of {', '.join(Mechanism)}",

@@ -35,6 +35,12 @@ class LoginModule:
         """Return the class name without its package."""
         return self.name.rpartition(".")[2]
 
+    @property
+    def principal(self) -> str:
+        """Return the name under which the module authenticates, for messages."""
+        names = filter(None, map(self.options.get, ("username", "principal", "clientId")))
+        return next(names, f"the default principal of {self.short_name}")
+
     def __repr__(self) -> str:
         return f"LoginModule({self.name!r}, ***)"
 
@@ -62,6 +68,13 @@ def parse_jaas(text: str) -> LoginModule:
             raise ConfigError(f'option {index // 3 + 1} of the login module is not of the form key="value"')
         options[key[1]] = value[1]
     return LoginModule(name, options)
+
+
+def format_jaas(module: LoginModule) -> str:
+    """Format a login module as a value for `sasl.jaas.config`."""
+    escaped = {name: re.sub(r'["\\]', r"\\\g<0>", value) for name, value in module.options.items()}
+    options = "".join(f' {name}="{value}"' for name, value in escaped.items())
+    return f"{module.name} required{options};"
 
 
 def _tokenize(text: str) -> list[tuple[str, str]]:

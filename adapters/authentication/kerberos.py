@@ -76,7 +76,11 @@ def retry_keytab_now(login: KerberosLogin) -> None:
 
 def _gssapi_exchange(login: KerberosLogin, host: str) -> Generator[tuple[bytes, bool], bytes | None, None]:
     """Yield each client message of the GSSAPI handshake, and receive the broker's response to it."""
-    import gssapi
+    try:
+        import gssapi
+    except ImportError as error:
+        reason = f"cannot load MIT Kerberos ({error}). Install libgssapi-krb5-2 or krb5-libs"
+        raise TokenError(reason, kind=FailureKind.KERBEROS) from None
 
     service = gssapi.Name(f"{login.service}@{host}", gssapi.NameType.hostbased_service)
     context: Any = gssapi.SecurityContext(

@@ -6,6 +6,8 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Final
 
+from ktui.adapters.authentication.config_providers import ConfigProviders
+from ktui.adapters.authentication.jaas import LoginModule, format_jaas
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key
 from ktui.adapters.common.text_files import read_text
@@ -34,6 +36,9 @@ apply to clients.
 _PLAINTEXT_VALUE: Final = re.compile(r"\W*PLAINTEXT\W*", re.IGNORECASE)
 _CA_LOCATION: Final = "ssl.ca.location"
 _CREDENTIAL_KEYS: Final = ("sasl.username", "sasl.password")
+KEYTAB: Final = "sasl.kerberos.keytab"
+_PRINCIPAL: Final = "sasl.kerberos.principal"
+_SERVICE: Final = "sasl.kerberos.service.name"
 _MODULES: Final = {"PLAIN": "plain.PlainLoginModule"}
 
 
@@ -68,7 +73,8 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
     for name, entry in normalized.items():
         if name in FILE_PROPERTIES:
             try:
-                entry = PropertyEntry(read_text(entry.value, otherwise="latin-1"), entry.line, entry.value)
+                path = ConfigProviders(normalized).resolve(entry.value)
+                entry = PropertyEntry(read_text(path, otherwise="latin-1"), entry.line, path)
             except ConfigError as error:
                 raise bad(name, str(error)) from None
         if (java_name := JAVA_NAMES.get(name) or FILE_PROPERTIES.get(name)) is not None:
@@ -79,30 +85,58 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
     if HOST_CHECK in java and java[HOST_CHECK].value.lower() == "none":
         java[HOST_CHECK] = PropertyEntry("", java[HOST_CHECK].line)
     merge_sasl_credentials(java, bad)
+    if (
+        "sasl.mechanisms" in normalized
+        and java["sasl.mechanism"].value.upper() == "GSSAPI"
+        and "sasl.jaas.config" not in java
+    ):
+        java.setdefault(_SERVICE, PropertyEntry("kafka", 0))
     return java
 
 
 def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str, str], ConfigError]) -> None:
-    """Replace librdkafka's `sasl.username` and `sasl.password` in `entries` with an equivalent `sasl.jaas.config`.
+    """Replace librdkafka's password or Kerberos settings in `entries` with an equivalent `sasl.jaas.config`.
 
-    `bad` builds the error to raise if only one of the two is set.
+    `bad` builds the error to raise if only one of `sasl.username` and `sasl.password` is set.
     """
     user, password = (entries.pop(name, None) for name in _CREDENTIAL_KEYS)
-    if "sasl.jaas.config" in entries or (user is None and password is None):
+    if "sasl.jaas.config" in entries:
         return
+    if user is None and password is None:
+        _merge_kerberos_settings(entries)
+        return
+    is_used = entries.get(_PROTOCOL, PropertyEntry("", 0)).value.upper().startswith(("SASL", "${"))
     if user is None or password is None:
-        if not entries.get(_PROTOCOL, PropertyEntry("", 0)).value.upper().startswith("SASL"):
+        if not is_used:
             return
         missing, given = _CREDENTIAL_KEYS if user is None else reversed(_CREDENTIAL_KEYS)
         raise bad(given, f"{missing} must also be set")
     mechanism = entries.get("sasl.mechanism", PropertyEntry("PLAIN", user.line))
     entries.setdefault("sasl.mechanism", mechanism)
     module = _MODULES.get(mechanism.value.upper(), "scram.ScramLoginModule")
-    options = f'username="{_escape_jaas(user.value)}" password="{_escape_jaas(password.value)}"'
-    text = f"org.apache.kafka.common.security.{module} required {options};"
-    entries["sasl.jaas.config"] = PropertyEntry(text, password.line)
+    providers, options = ConfigProviders(entries if is_used else {}), {}
+    for name, entry in (("username", user), ("password", password)):
+        try:  # Resolve first, so that quotes in a secret are escaped.
+            options[name] = providers.resolve(entry.value)
+        except ConfigError as error:
+            raise bad(f"sasl.{name}", str(error)) from None
+    login = LoginModule(f"org.apache.kafka.common.security.{module}", options)
+    entries["sasl.jaas.config"] = PropertyEntry(format_jaas(login), password.line)
 
 
-def _escape_jaas(text: str) -> str:
-    """Escape backslashes and double quotes for use in a quoted JAAS value."""
-    return text.replace("\\", "\\\\").replace('"', '\\"')
+def _merge_kerberos_settings(entries: dict[str, PropertyEntry]) -> None:
+    """Translate librdkafka's keytab and principal, with its defaults. Without a keytab, it uses the current ticket."""
+    keytab, principal = entries.get(KEYTAB), entries.get(_PRINCIPAL)
+    given = keytab or principal
+    if (
+        given is None
+        or entries.setdefault("sasl.mechanism", PropertyEntry("GSSAPI", 0)).value.upper() != "GSSAPI"
+    ):
+        return
+    options = {"useKeyTab": "true", "keyTab": keytab.value} if keytab else {"useTicketCache": "true"}
+    if keytab and principal:
+        options["principal"] = principal.value
+    entries.setdefault(_SERVICE, PropertyEntry("kafka", 0))
+    entries["sasl.jaas.config"] = PropertyEntry(
+        format_jaas(LoginModule("Krb5LoginModule", options)), given.line
+    )

@@ -8,6 +8,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TypeVar
 
+from ktui.adapters.authentication.config_providers import ConfigProviders
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
 from ktui.adapters.common.text_files import read_text
@@ -22,6 +23,7 @@ class PropertyValues:
 
     def __init__(self, entries: Mapping[str, PropertyEntry], what: str) -> None:
         self._entries = {normalize_key(key): entry for key, entry in entries.items()}
+        self._providers = ConfigProviders(self._entries)
         self.what = what
 
     def with_current_files(self) -> PropertyValues:
@@ -36,14 +38,16 @@ class PropertyValues:
     def text(self, key: str) -> str | None:
         """Return a property's trimmed value, or None if it is absent or empty.
 
-        Raises ConfigError if the value uses a config provider.
+        Config providers are resolved only here, so that unrelated properties cannot fail. Raises ConfigError.
         """
         entry = self._entries.get(key)
         if entry is None or not java_trim(entry.value):
             return None
-        if "${" in entry.value and "config.providers" in self._entries:
-            raise self.error(key, "config providers (${…}) are not supported; use the literal value")
-        return normalize_value(entry, self.where(key))
+        value = normalize_value(entry, self.where(key))
+        try:
+            return java_trim(self._providers.resolve(value)) or None
+        except ConfigError as error:
+            raise self.error(key, str(error)) from None
 
     def is_empty(self, key: str) -> bool:
         """Return whether the key is present with an empty value."""

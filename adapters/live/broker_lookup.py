@@ -69,10 +69,10 @@ class ZooKeeperAccess:
 
     def __init__(self, target: ConnectionConfig, protocol: str) -> None:
         from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-        from ktui.adapters.zookeeper.connection.zk_config import load_zk_config
+        from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
 
         self._ensemble = parse_ensemble(str(target.zookeeper), "--zookeeper")
-        self._config = load_zk_config(target.zk_config, target.via)
+        self._config = load_target_zk_config(target)
         self._protocol = protocol
         self._timeout_s = target.timeout_s
 

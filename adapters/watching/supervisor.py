@@ -193,7 +193,7 @@ class ClusterSupervisor:
         """Load the settings and create the cluster's sources without starting them."""
         self._file_versions = {}
         target, publisher = self._open_target(), StatePublisher(is_beside=True)
-        files = (target.command_config, target.controller_command_config)
+        files = (target.command_config, target.controller_command_config, target.server_config)
         self._file_versions = {file: _file_version(file) for file in files if file}
         return make_cluster(target, publisher, with_rates=self._with_rates, follows_replacement=True)
 

@@ -108,6 +108,16 @@ def keytab_config(secured: Secured, keytab: Path, principal: str, flag: str = "t
     return config(secured, f'useKeyTab={flag} keyTab="{keytab}" principal="{principal}@{REALM}"', principal)
 
 
+def test_librdkafkas_settings(centre: Centre, kerberized: Secured, tmp_path: Path) -> None:
+    client = tmp_path / "kcat.conf"
+    client.write_text(
+        f"security.protocol=sasl_ssl\nssl.ca.location={kerberized.file('authority.pem')}\n"
+        f"sasl.kerberos.keytab={centre.keytab_of('kcat')}\nsasl.kerberos.principal=kcat@{REALM}\n"
+    )
+    kerberized.done("SASL", client, "topic", "list")
+    assert centre.logins("kcat", "ISSUE")
+
+
 def test_errors_say_what_to_fix(centre: Centre, kerberized: Secured, tmp_path: Path) -> None:
     def error(client: Path) -> str:
         return kerberized.refused(2, "SASL", client, "topic", "list")

@@ -28,6 +28,7 @@ SHARDS: Final = {
     ),
     "security": integration("asks docker_page missing_permission permissions security* via zookeeper_logins"),
     "latency": integration("slow_broker*"),
+    "hosts": integration("bundle existing_files"),
     "remote": integration("remote"),
     "credentials": integration("certificate_rotation kerberos oauth"),
     "records": integration(

@@ -8,10 +8,19 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
+from ktui.adapters.authentication.server_properties import find_server_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.exits import report_internal_error
 from ktui.tui.cli.target import NO_ADDRESS, NO_CLUSTER_OPTIONS, target_from_options
-from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, RunCommand, UseProfile, UseTarget
+from ktui.tui.connect.choices import (
+    Choice,
+    ChoiceLine,
+    KeepCluster,
+    RunCommand,
+    UseProfile,
+    UseServerConfig,
+    UseTarget,
+)
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.profiles.connection import parse_optional_tunnel
 from ktui.tui.text.sanitise import safe
@@ -68,7 +77,7 @@ def _run_picker(
 
 
 def picker_entries(config: Config, current: ConnectionConfig | None) -> Iterator[ChoiceLine]:
-    """Yield the picker's entries: the current cluster, the profiles, a new connection, the sandbox and the demo."""
+    """Yield the picker's entries: the current cluster, profiles, the form, sandbox, demo and local brokers."""
     if current is not None:
         yield ChoiceLine("Back", f"to {safe(_target_name(current))}", KeepCluster())
     for profile in config.profiles.values():
@@ -76,6 +85,8 @@ def picker_entries(config: Config, current: ConnectionConfig | None) -> Iterator
     yield ChoiceLine("Connect to a cluster", "enter an address, and optionally save a profile", None)
     for command, (title, detail) in _COMMANDS.items():
         yield ChoiceLine(title, detail, RunCommand(command))
+    for path in find_server_configs():
+        yield ChoiceLine("Use broker's credentials", f"read-only  {safe(path)}", UseServerConfig(path))
 
 
 def _target_name(target: ConnectionConfig) -> str:
@@ -107,6 +118,9 @@ def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | 
             )
         case UseProfile(name=name):
             return target_from_options({**given, **NO_ADDRESS, "profile": name})
+        case UseServerConfig(path=path):
+            local = {"profile": None, "via": None, "allow_writes": False, "server_config": path}
+            return target_from_options({**given, **NO_ADDRESS, **local})
         case KeepCluster() if current is not None:
             return current
         case RunCommand(name=name):

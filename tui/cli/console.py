@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
@@ -12,10 +12,12 @@ from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocat
 from ktui.tui.application.replay_switch import run_with_replays
 from ktui.tui.cli.cluster_switcher import ClusterSwitcher
 from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.connection_notes import connection_notes, print_missing_address_note
 from ktui.tui.cli.exits import ExitCode, print_error, report_internal_error
 from ktui.tui.cli.metrics_option import with_metrics
 from ktui.tui.cli.options import has_address, pop_connection_options, prepare_target, require_address
 from ktui.tui.profiles.config import Config, read_config
+from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import detect_charset
 from ktui.tui.tty.splash import first_frame
@@ -27,6 +29,8 @@ if TYPE_CHECKING:
     from ktui.tui.console.settings import ConsoleSettings
     from ktui.tui.tty.base_app import BaseApp
     from ktui.tui.tty.terminal import Stoppable
+
+_NOTE_TIMEOUT_S: Final = 20.0
 
 
 def console(given: dict[str, Any]) -> int:
@@ -44,6 +48,7 @@ def console(given: dict[str, Any]) -> int:
     if not has_address(target):
         if terminal.unsupported_terminal_reason() is not None:
             require_address(target)
+        print_missing_address_note(target)
         target = ask(None) if switcher is None else switcher.choose_first()
     if given.get("schema_registry"):
         from ktui.adapters.records.decoding.schemas import validate_registry_url
@@ -126,6 +131,7 @@ def run_console(
             )
             app = KtuiApp(feed, settings)
         app.state.take(feed.picture)  # Include the state received so far in the first frame.
+        _show_connection_notes(app, target)
         app = run_with_replays(app)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
             exit_console(app, feed if others is None else others.stoppable_for(feed))
@@ -133,6 +139,12 @@ def run_console(
             feed.stop()
         target = others.choose_next(feed, primary_address(target)) if others else ask(target)
         screen = topic = None
+
+
+def _show_connection_notes(app: BaseApp[None], target: ConnectionConfig) -> None:
+    """Queue the notes as notifications, because the console covers what was printed before it started."""
+    for note in connection_notes(target):
+        app.notify(safe(note), severity="warning", timeout=_NOTE_TIMEOUT_S, markup=False)
 
 
 def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topics: bool) -> Feed:

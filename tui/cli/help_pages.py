@@ -11,7 +11,7 @@ import click
 from ktui.tui.cli.exits import write_error
 
 CONNECTION_FLAGS: Final = (
-    "--bootstrap-server", "--command-config", "--profile", "--via", "--bootstrap-controller",
+    "--bootstrap-server", "--command-config", "--server-config", "--profile", "--via", "--bootstrap-controller",
     "--controller-command-config", "--zookeeper", "--zk-config", "--live-log", "--timeout", "--expect-cluster-id",
     "--read-only", "--allow-writes",
 )  # fmt: skip

@@ -73,7 +73,13 @@ _OPTIONS = (
         "--command-config",
         metavar="FILE",
         envvar="KTUI_COMMAND_CONFIG",
-        help="Client properties for TLS and SASL, in Java or librdkafka format.",
+        help="Client properties for TLS and SASL, in Java or librdkafka format. Also supplies the brokers "
+        "if no other option does.",
+    ),
+    click.option(
+        "--server-config",
+        metavar="FILE",
+        help="Connect with a broker's own server.properties and credentials. Changes need --allow-writes.",
     ),
     click.option(
         "--controller-command-config",
@@ -107,7 +113,7 @@ _OPTIONS = (
         "--read-only", is_flag=True, help="Disable all changes. Cannot be turned off from the console."
     ),
     click.option(
-        "--allow-writes", is_flag=True, help="Allow changes even if the profile is marked as production."
+        "--allow-writes", is_flag=True, help="Allow changes with a production profile or --server-config."
     ),
     click.option(
         "--live-log/--no-live-log",
@@ -169,7 +175,7 @@ dry_run_option: Final = click.option(
 _CONNECTION_PARAMS: Final = frozenset({
     "bootstrap_server", "bootstrap_controller", "zookeeper", "command_config", "controller_command_config",
     "zk_config", "via", "profile", "live_log", "read_only", "allow_writes", "expect_cluster_id", "timeout_s",
-    "log_file", "log_level",
+    "log_file", "log_level", "server_config",
 })  # fmt: skip
 
 
@@ -228,20 +234,24 @@ def pop_target(given: dict[str, Any]) -> ConnectionConfig:
 
 def pop_connection_options(given: dict[str, Any]) -> dict[str, Any]:
     """Remove the connection options from `given` and return them."""
-    return {name: given.pop(name) for name in _CONNECTION_PARAMS}
+    return {name: given.pop(name, None) for name in _CONNECTION_PARAMS}
 
 
 def prepare_target(taken: dict[str, Any]) -> ConnectionConfig:
     """Start the log, then validate the connection options and build the target. Raises ConfigError if they are
     invalid.
     """
+    from ktui.tui.cli.connection_notes import print_connection_notes
     from ktui.tui.cli.log import start_log
     from ktui.tui.cli.target import target_from_options
 
     start_log(taken["log_file"], taken["log_level"])
     if taken["read_only"] and taken["allow_writes"]:
         raise ConfigError("--read-only and --allow-writes cannot be used together")
-    return target_from_options(taken)
+    target = target_from_options(taken)
+    if has_address(target):
+        print_connection_notes(target)
+    return target
 
 
 def has_address(target: ConnectionConfig) -> bool:
@@ -253,6 +263,10 @@ def require_address(target: ConnectionConfig) -> ConnectionConfig:
     """Return the target. Raises ConfigError if it has no address."""
     if has_address(target):
         return target
+    if target.command_config:
+        from ktui.tui.cli.target import with_file_addresses
+
+        return with_file_addresses(target)
     raise ConfigError(
         "no cluster specified. Use -b HOST:PORT for brokers, -z HOST:PORT for ZooKeeper, or -p NAME "
         "for a profile. You can also set KTUI_BOOTSTRAP_SERVER or KTUI_ZOOKEEPER."

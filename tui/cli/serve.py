@@ -25,7 +25,7 @@ from ktui.tui.cli.options import (
 from ktui.tui.cli.target import without_environment
 
 _TOGGLE_FLAGS: Final = {"live_log": ("--live-log", "--no-live-log")}
-_FILE_OPTIONS: Final = ("command_config", "controller_command_config", "zk_config")
+_FILE_OPTIONS: Final = ("command_config", "controller_command_config", "zk_config", "server_config")
 _NOT_FORWARDED: Final = frozenset({"read_only", "allow_writes", "live_log", "timeout_s"})
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
@@ -10,12 +11,13 @@ from click.core import ParameterSource
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.profiles.connection import parse_optional_tunnel, profile_connection_config
 
 if TYPE_CHECKING:
     from ktui.tui.profiles.profile import Profile
 
-ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper")
+ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper", "server_config")
 NO_ADDRESS: Final = dict.fromkeys((*ADDRESSES, "command_config", "controller_command_config", "zk_config"))
 """Overrides that clear the address and config file options, so that a profile's own values apply."""
 NO_CLUSTER_OPTIONS: Final = {
@@ -34,10 +36,42 @@ def target_from_options(given: dict[str, Any]) -> ConnectionConfig:
     replaces all of the profile's addresses.
     """
     profile = _load_profile(given["profile"]) if given["profile"] else None
+    if given.get("server_config"):
+        return _target_with_server_config(profile, without_environment(given))
     options = _effective_options(given, profile)
+    if profile is not None:
+        return _target_with_profile(profile, options)
+    target = _target_without_profile(options)
+    with contextlib.suppress(ConfigError):  # `require_address` reports it, if the command needs a cluster.
+        target = with_file_addresses(target)
+    return target
+
+
+def with_file_addresses(target: ConnectionConfig) -> ConnectionConfig:
+    """Take the brokers from the client properties if nothing else names them. Raises ConfigError."""
+    if target.bootstrap_servers or target.zookeeper or not target.command_config:
+        return target
+    from ktui.adapters.authentication.client_file import ClientFile
+
+    return replace(target, bootstrap_servers=ClientFile(target.command_config).bootstrap_servers())
+
+
+def _target_with_server_config(profile: Profile | None, given: dict[str, Any]) -> ConnectionConfig:
+    """Build a connection config from a broker's file, overridden by the options.
+
+    A profile adds its guards and masks, but only the command line can send the broker's credentials elsewhere.
+    """
+    from ktui.tui.cli.server_config import with_server_config
+
+    options = {**given, "server_config": None}
     if profile is None:
-        return _target_without_profile(options)
-    return _target_with_profile(profile, options)
+        return with_server_config(_target_without_profile(options), given["server_config"])
+    guards = replace(
+        profile, bootstrap_servers=(), bootstrap_controllers=(), zookeeper=None, via=None, places={},
+        client=None, controller_client=None, command_config=None, controller_command_config=None, zk_config=None,
+        allows_writes=False,
+    )  # fmt: skip
+    return with_server_config(_target_with_profile(guards, options), given["server_config"])
 
 
 def _load_profile(name: str) -> Profile:
@@ -100,7 +134,7 @@ def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
 def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionConfig:
     """Build a connection config from the profile, overridden by the options."""
     overrides = _target_without_profile(given)
-    addresses = overrides if any(given[name] for name in ADDRESSES) else profile
+    addresses = overrides if any(given.get(name) for name in ADDRESSES) else profile
     # Do not prompt for a secret that a config file on the command line replaces.
     base = profile_connection_config(
         replace(
@@ -130,4 +164,6 @@ def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionC
 
 def _override_args(given: dict[str, Any]) -> list[str]:
     """Return the addresses and config files that override the profile, as command-line arguments."""
-    return [arg for name in NO_ADDRESS if given[name] for arg in (f"--{name.replace('_', '-')}", given[name])]
+    return [
+        arg for name in NO_ADDRESS if given.get(name) for arg in (f"--{name.replace('_', '-')}", given[name])
+    ]

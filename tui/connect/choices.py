@@ -21,6 +21,13 @@ class UseTarget:
 
 
 @frozen
+class UseServerConfig:
+    """The choice to connect with the server.properties of a broker on this host."""
+
+    path: str
+
+
+@frozen
 class RunCommand:
     """The choice to run a ktui command, such as the sandbox or the demo, instead of opening a cluster."""
 
@@ -32,7 +39,7 @@ class KeepCluster:
     """The choice to return to the cluster that was open before."""
 
 
-Choice = UseProfile | UseTarget | RunCommand | KeepCluster
+Choice = UseProfile | UseTarget | UseServerConfig | RunCommand | KeepCluster
 
 
 @frozen

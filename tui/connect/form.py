@@ -33,9 +33,15 @@ from ktui.tui.connect.form_values import (
     validate_connection_form,
 )
 from ktui.tui.connect.help import connect_help
-from ktui.tui.connect.pasted import is_plain_address, parse_connection_text
+from ktui.tui.connect.pasted import (
+    ConsentRequiredError,
+    existing_file,
+    is_plain_address,
+    parse_connection_text,
+)
 from ktui.tui.profiles.writing import add_profile
 from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.confirm import ConfirmName
 from ktui.widgets.forms.form import FormOutcome, FormScreen
 from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.text.cells import TextRun, Tone, line
@@ -114,9 +120,37 @@ class ConnectForm(FormScreen):
             return False
         try:
             self.call_later(self._fill_fields, parse_connection_text(text))
+        except ConsentRequiredError as request:
+            self._request_consent(request)
         except ConfigError as error:
             self.notify(safe(str(error)), severity="error", markup=False)
         return True
+
+    def _request_consent(self, request: ConsentRequiredError) -> None:
+        """Show which files and variables would go to which brokers, and read them only if the user agrees."""
+        address = request.address or self.values()["address"].strip()
+        if not address or existing_file(address):
+            self.notify(
+                "These settings name no broker. Enter its address, then paste them.", severity="error"
+            )
+            return
+
+        async def fill(is_confirmed: bool | None) -> None:
+            try:
+                if is_confirmed:
+                    await self._fill_fields(await asyncio.to_thread(request.resolve))
+            except ConfigError as error:
+                self.notify(safe(str(error)), severity="error", markup=False)
+
+        body = (
+            line("To authenticate to ", TextRun(safe(address), Tone.WARN), ", these settings would use:"),
+            *(line(f"- {safe(source)}") for source in request.sources),
+        )
+        prompt = "If you trust that address with these secrets, type:"
+        dialog = ConfirmName(
+            "Send local secrets?", body, expected="yes", action="Allow", prompt=prompt, wanted="yes"
+        )
+        self.app.push_screen(dialog, fill)
 
     async def _fill_fields(self, found: Mapping[str, str]) -> None:
         """Fill the form with values that were extracted from pasted text or a file."""
@@ -148,6 +182,9 @@ class ConnectForm(FormScreen):
                 add_profile(self._file, cluster.target.name, cluster.settings)
         except ConnectError as failure:
             return _request_tls_file(failure, values) or FormOutcome(False, safe(with_advice(failure)))
+        except ConsentRequiredError as request:
+            self._request_consent(request)
+            return FormOutcome(False)
         except StorePasswordError as error:
             return _request_store_password(error, values)
         except ConfigError as error:

@@ -6,14 +6,23 @@ Anything that does not belong in a form field is discarded.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.authentication.config_providers import (
+    PLACEHOLDER,
+    PROVIDERS,
+    USUAL_ALIASES,
+    ConfigProviders,
+)
+from ktui.adapters.authentication.file_formats import is_server_config
 from ktui.adapters.authentication.security import PasswordLogin
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import PropertyEntry
 from ktui.adapters.common.text_files import read_text
+from ktui.tui.connect.tool_credentials import tool_credentials
 
 MAX_FILE_BYTES: Final = 1 << 20
 """The maximum size of a properties file."""
@@ -45,6 +54,17 @@ _STORE_SETTINGS: Final = {
 }
 
 
+class ConsentRequiredError(ConfigError):
+    """Pasted settings use config providers. Their author chose both the files to read and where to send them."""
+
+    def __init__(self, address: str, sources: list[str], resolve: Callable[[], Mapping[str, str]]) -> None:
+        super().__init__("the settings use config providers, which ktui reads only after you confirm")
+        self.address = address
+        self.sources = sources
+        self.resolve = resolve
+        """A function that reads the sources and returns the form values. It raises ConfigError."""
+
+
 def is_plain_address(text: str) -> bool:
     """Return whether the text is just an address or path, or part of one, and so cannot contain a secret."""
     is_one_line = len(text.splitlines()) <= 1
@@ -68,6 +88,7 @@ def parse_connection_text(text: str) -> Mapping[str, str]:
     """Extract form values, by field key, from an address, a file path, settings or a command line.
 
     Raises ConfigError if a file cannot be read, the settings are invalid, or no broker address is found.
+    Raises ConsentRequiredError instead of resolving a config provider.
     """
     if (file := existing_file(text)) is not None:
         values = _parse_settings(read_text(file, largest=MAX_FILE_BYTES, otherwise="latin-1"))
@@ -91,6 +112,7 @@ def _parse_settings(text: str) -> dict[str, str]:
     cluster.
     """
     client: dict[str, str] = {}
+    settings: dict[str, str] = {}
     lists: list[list[str]] = []
     is_list = False
     for line in _LINE_CONTINUATION.sub(r"\1", text).splitlines():
@@ -102,18 +124,44 @@ def _parse_settings(text: str) -> dict[str, str]:
                 lists[-1] += _parse_brokers(item["value"])
             continue
         name, value = setting["name"], setting["value"].strip()
+        settings[name.lower()] = _strip_quotes(value)
         is_list = False
         if re.sub(r"[^a-z]", "", name.lower()).endswith(_BOOTSTRAP_SUFFIXES):
             lists.append(_parse_brokers(value))
             is_list = not lists[-1]
         elif (security_match := _SECURITY_SETTING.search(name.lower())) is not None:
             client[security_match["name"]] = _strip_quotes(value)
+    if is_server_config(settings) and "bootstrap.servers" not in settings:
+        raise ConfigError("address: this is a broker's own configuration. Use ktui --server-config FILE")
     clusters = list({frozenset(brokers): ",".join(brokers) for brokers in lists if brokers}.values())
     if len(clusters) > 1:  # If the lists were merged, one cluster would get the other's password.
         raise ConfigError(
             f"address: found two clusters, {clusters[0]} and {clusters[1]}. Paste only one cluster's settings"
         )
-    return ({"address": clusters[0]} if clusters else {}) | dict(_security_fields(client))
+    if client.keys().isdisjoint(("sasl.jaas.config", "sasl.username")):
+        client |= tool_credentials(text)
+    return _form_values(clusters[0] if clusters else "", client, _pasted_providers(settings, client))
+
+
+def _pasted_providers(settings: Mapping[str, str], client: Mapping[str, str]) -> ConfigProviders:
+    """Return the declared providers. An excerpt often lacks the declaration, so the usual aliases imply it."""
+    declared = {name[name.index(PROVIDERS) :]: value for name, value in settings.items() if PROVIDERS in name}
+    aliases = {match["alias"] for value in client.values() for match in PLACEHOLDER.finditer(value)}
+    if not aliases.isdisjoint(USUAL_ALIASES):
+        declared.setdefault(PROVIDERS, ",".join(USUAL_ALIASES))
+    return ConfigProviders({name: PropertyEntry(value, 0) for name, value in declared.items()})
+
+
+def _form_values(address: str, client: Mapping[str, str], providers: ConfigProviders) -> dict[str, str]:
+    """Return the form values for the client settings. Raises ConsentRequiredError if they use a provider."""
+
+    def resolve() -> dict[str, str]:
+        resolved = {name: providers.resolve(value) for name, value in client.items()}
+        return ({"address": address} if address else {}) | dict(_security_fields(resolved))
+
+    if sources := [f"{source} (for {name})" for name in client for source in providers.sources(client[name])]:
+        raise ConsentRequiredError(address, sources, resolve)
+    return resolve()
 
 
 def _parse_brokers(value: str) -> list[str]:
@@ -132,7 +180,8 @@ def _security_fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     if (module := _MODULE.search(login.get("sasl.jaas.config", ""))) and "sasl.mechanism" not in login:
         # The cluster reports later which SCRAM mechanism it supports.
         login["sasl.mechanism"] = "PLAIN" if module["name"] == "Plain" else "SCRAM-SHA-512"
-    lines = "\n".join(f"{name}={value.replace(chr(92), chr(92) * 2)}" for name, value in login.items())
+    escapes = str.maketrans({"\\": r"\\", "\n": r"\n", "\r": r"\r"})
+    lines = "\n".join(f"{name}={value.translate(escapes)}" for name, value in login.items())
     try:
         credentials = parse_security(f"security.protocol=SASL_PLAINTEXT\n{lines}", "pasted text").login
     except ConfigError as error:  # Its line numbers refer to the generated text, not the pasted one.

@@ -11,6 +11,7 @@ from ktui.adapters.authentication.property_aliases import (
     FILE_PROPERTIES,
     HOST_CHECK,
     JAVA_NAMES,
+    KEYTAB,
     merge_sasl_credentials,
 )
 from ktui.adapters.authentication.property_values import PropertyValues
@@ -110,7 +111,7 @@ def _resolve_value(table: ConfigTable, name: str, may_ask: bool) -> str:
     normalize = _NORMALIZERS.get(name)
     if normalize is not None:
         return normalize(text)
-    if name.endswith(".location"):
+    if name.endswith(".location") or name == KEYTAB:
         return str(table.resolve_path(text))
     return text
 

@@ -122,6 +122,8 @@ class ConnectionConfig:
     """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
     metrics_template: str | None = field(default=None, repr=False)
     """The metrics URL of all other brokers, with `{host}` or `{id}` in it."""
+    server_config: str | None = None
+    """Path of the broker's server.properties that the addresses and credentials come from."""
 
     @property
     def has_metrics(self) -> bool:

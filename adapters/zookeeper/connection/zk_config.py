@@ -12,8 +12,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import field, replace
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.authentication.jaas import LoginModule, format_jaas
 from ktui.adapters.authentication.key_stores import StoreOptions, StorePurpose, read_store
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import create_ssl_context
@@ -28,8 +29,11 @@ from ktui.adapters.common.java_properties import (
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl, parse_zk_sasl
+from ktui.adapters.zookeeper.connection.zk_sasl import INLINE, ZkSasl, parse_zk_sasl
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.client.connections.config import ConnectionConfig
 
 _TRUE: Final = frozenset({"true"})
 _TRUST_STORE: Final = "zookeeper.ssl.truststore.location"
@@ -103,6 +107,20 @@ def load_zk_config(path: str | Path | None, via: Tunnel | None) -> ZkConfig:
     Raises ConfigError if the file is invalid.
     """
     return replace(read_zk_config(path) if path else NO_ZK_CONFIG, via=via)
+
+
+def load_target_zk_config(target: ConnectionConfig) -> ZkConfig:
+    """Return the settings from `--zk-config`, or else from `--server-config`. Raises ConfigError."""
+    if target.zk_config or not target.server_config:
+        return load_zk_config(target.zk_config, target.via)
+    from ktui.adapters.authentication.server_properties import ServerProperties
+
+    server = ServerProperties(target.server_config)
+    entries, login = server.zookeeper_tls(), server.zookeeper_login()
+    # ZooKeeper's client uses DIGEST-MD5 with any module that has a password. Brokers often name PlainLoginModule.
+    if login is not None and "password" in login.options:
+        entries[INLINE] = PropertyEntry(format_jaas(LoginModule("DigestLoginModule", login.options)), 0)
+    return replace(_build_config(entries, server.path), via=target.via)
 
 
 def read_zk_config(path: str | Path) -> ZkConfig:

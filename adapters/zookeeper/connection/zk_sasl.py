@@ -7,15 +7,14 @@ of the file named by `java.security.auth.login.config`. That section is `Client`
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from importlib.util import find_spec
 from typing import Final
 
 from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
+from ktui.adapters.authentication.jaas_file import read_login_module
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.common.text_files import read_text
 from ktui.frozen import frozen
 
 INLINE: Final = "zookeeper.sasl.jaas.config"
@@ -23,9 +22,7 @@ FILE: Final = "zookeeper.java.security.auth.login.config"
 SWITCH: Final = "zookeeper.sasl.client"
 SECTION: Final = "zookeeper.sasl.clientconfig"
 _MODULES: Final = frozenset({"DigestLoginModule"})
-_SECTION: Final = re.compile(r'(?P<name>[\w.-]+)\s*\{(?P<body>(?:[^{}"]|"(?:[^"\\]|\\.)*")*)\}\s*;')
 _PACKAGE: Final = "puresasl"
-_MAX_FILE_BYTES: Final = 1 << 20
 
 
 @frozen
@@ -51,8 +48,12 @@ def parse_zk_sasl(given: Mapping[str, str], what: str) -> ZkSasl | None:
             )
         return None
     try:
-        text = given[key] if key == INLINE else _read_jaas_section(given[key], given.get(SECTION, "Client"))
-        credentials = _extract_credentials(parse_jaas(text))
+        module = (
+            parse_jaas(given[key])
+            if key == INLINE
+            else _read_jaas_section(given[key], given.get(SECTION, "Client"))
+        )
+        credentials = _extract_credentials(module)
     except ConfigError as error:
         raise ConfigError(f"{what}: {key}: {error}") from error
     if find_spec(_PACKAGE) is None:
@@ -73,9 +74,9 @@ def _extract_credentials(module: LoginModule) -> ZkSasl:
     return ZkSasl(username, Secret(password))
 
 
-def _read_jaas_section(path: str, name: str) -> str:
-    """Return the body of the named section of a JAAS file. Raises ConfigError if there is no such section."""
-    for section in _SECTION.finditer(read_text(path, largest=_MAX_FILE_BYTES)):
-        if section["name"] == name:
-            return section["body"]
-    raise ConfigError(f"{path} has no section {name}")
+def _read_jaas_section(path: str, name: str) -> LoginModule:
+    """Return the login module in a section of a JAAS file. Raises ConfigError if there is no such section."""
+    module = read_login_module(path, [name], "DigestLoginModule")
+    if module is None:
+        raise ConfigError(f"{path} has no section {name}")
+    return module

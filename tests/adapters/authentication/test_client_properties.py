@@ -137,7 +137,7 @@ def test_oauth() -> None:
         ),
         (
             ["config.providers=file", SASL_SSL, "sasl.mechanism=PLAIN", "sasl.jaas.config=${file:/x:y}"],
-            "line 4: sasl.jaas.config: config providers",
+            "line 4: sasl.jaas.config: /x cannot be read",
         ),
         (
             ["security.protocol=SSL", "ssl.endpoint.identification.algorithm=ldaps"],

@@ -18,6 +18,7 @@ from ktui.adapters.common.errors import AdapterError, ConfigError, WrongClusterE
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.live.advice import zookeeper_advice
 from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.connection_notes import print_missing_address_note
 from ktui.tui.cli.exits import ExitCode, print_error, run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.log import default_log_path
@@ -74,6 +75,7 @@ async def _run_doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zo
         emit(line)
     if target.via is not None:
         emit(f"  {'via':<10} {target.via.label}")
+    print_missing_address_note(target)
     code = await _check_cluster(target, emit, retry_zookeeper=retry_zookeeper)
     if bundle is not None:
         _write_bundle(bundle, printed)
@@ -114,10 +116,10 @@ async def _check_zookeeper(
     """
     from ktui.adapters.zookeeper.cluster_lookup import look_up_cluster
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
-    from ktui.adapters.zookeeper.connection.zk_config import load_zk_config
+    from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
 
     ensemble = parse_ensemble(connect_string, "--zookeeper")
-    config = load_zk_config(target.zk_config, target.via)
+    config = load_target_zk_config(target)
     protocol = str(target.security_for_brokers().protocol)
     found = await look_up_cluster(ensemble, config, security_protocol=protocol, timeout_s=target.timeout_s)
     emit(

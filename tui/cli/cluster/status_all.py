@@ -33,6 +33,7 @@ from ktui.tui.cli.cluster.status_connectors import ConnectorTimesCache
 from ktui.tui.cli.cluster.status_json import controller_document, partition_counts
 from ktui.tui.cli.cluster.status_problems import problem_duration
 from ktui.tui.cli.colour import supports_colour
+from ktui.tui.cli.connection_notes import print_connection_notes
 from ktui.tui.cli.exits import ExitCode, run_command
 from ktui.tui.cli.log import start_log
 from ktui.tui.cli.output import has_reader
@@ -202,6 +203,7 @@ async def _check_profile(status: ProfileStatus, given: dict[str, Any]) -> None:
         )
         if isinstance(target, Exception):
             raise target
+        print_connection_notes(target)
         target, is_watching = replace(target, timeout_s=given["timeout_s"]), given["watch_s"] is not None
         async with open_cluster(
             target, counts_hidden=True, scope=LIVE if is_watching else WHOLE_CLUSTER

@@ -15,9 +15,16 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.open_files import raise_open_file_limit
 from ktui.frozen import frozen
 from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.connection_notes import print_connection_notes
 from ktui.tui.cli.console import primary_address
 from ktui.tui.cli.options import require_address
-from ktui.tui.cli.target import ADDRESSES, NO_ADDRESS, target_from_options, without_environment
+from ktui.tui.cli.target import (
+    ADDRESSES,
+    NO_ADDRESS,
+    is_on_command_line,
+    target_from_options,
+    without_environment,
+)
 from ktui.tui.profiles.alert_table import resolve_alert_urls
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.connection import unattended_connection_config
@@ -69,11 +76,12 @@ def select_watch_targets(
     no cluster, or if a single-cluster option is used without selecting exactly one.
     """
     names = list(dict.fromkeys(names))
-    if not names and (given["profile"] or any(given[name] for name in ADDRESSES)):
+    has_file = given["command_config"] and is_on_command_line("command_config")
+    if not names and (given["profile"] or has_file or any(map(given.get, ADDRESSES))):
         return [_target_from_options(given, connect)]
     given = without_environment(given)
     single_cluster_flags = [
-        f"--{name.replace('_', '-')}" for name in _SINGLE_CLUSTER_OPTIONS if given[name] is not None
+        f"--{name.replace('_', '-')}" for name in _SINGLE_CLUSTER_OPTIONS if given.get(name) is not None
     ]
     single_cluster_flags += ["--kafka-connect"] if connect else []
     if single_cluster_flags and len(names) == 1:
@@ -92,6 +100,8 @@ def select_watch_targets(
             f"no cluster to watch. Specify brokers with -b HOST:PORT, or add a profile to {config.file}"
         )
     raise_open_file_limit()
+    for profile in profiles:
+        print_connection_notes(ConnectionConfig(command_config=profile.command_config))
     return [
         WatchTarget(profile.name, partial(_reload_connection_config, profile, given["timeout_s"]), profile)
         for profile in profiles
@@ -108,6 +118,7 @@ def _target_from_options(given: dict[str, Any], connect: str | None) -> WatchTar
     """Return the one cluster that the connection options describe, and disable interactive prompts."""
     sys.stdin = io.StringIO()  # Nobody is present to enter a password.
     target = require_address(with_connect(target_from_options(given), connect))
+    print_connection_notes(target)
     if target.via is not None:
         target.via.disable_prompts()
     profile = None if target.name is None else read_config().profile(target.name)

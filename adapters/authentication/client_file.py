@@ -1,0 +1,68 @@
+"""Reads what a client properties file says besides its security settings: its brokers, and what to warn about."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final
+
+from ktui.adapters.authentication.client_properties import kafka_opts_login
+from ktui.adapters.authentication.config_providers import PLACEHOLDER, PROVIDERS, USUAL_ALIASES
+from ktui.adapters.authentication.file_formats import misread_reason
+from ktui.adapters.authentication.jaas_file import kafka_opts_jaas_file
+from ktui.adapters.authentication.property_aliases import with_java_names
+from ktui.adapters.authentication.property_values import PropertyValues
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.java_properties import parse_properties
+from ktui.adapters.common.text_files import read_text
+
+_ADDRESS_KEYS: Final = ("bootstrap.servers", "metadata.broker.list", "bootstrap-servers")
+_MAX_FILE_BYTES: Final = 1 << 20
+
+
+class ClientFile:
+    """A file that was given as client properties. Its keystores are not opened."""
+
+    def __init__(self, path: str) -> None:
+        """Read the file. Raises ConfigError if it is unreadable or invalid, or if reading would use it up."""
+        if _is_read_once(Path(path)):
+            raise ConfigError(
+                f"{path} can be read only once, so it cannot supply the brokers. Add -b HOST:PORT"
+            )
+        text = read_text(path, largest=_MAX_FILE_BYTES, otherwise="latin-1")
+        self._path = path
+        self._entries = with_java_names(parse_properties(text, path), path)
+        self._properties = PropertyValues(self._entries, path)
+        self._misread = misread_reason(text, self._entries)
+
+    def bootstrap_servers(self) -> tuple[Address, ...]:
+        """Return the brokers that the file names. Raises ConfigError with the reason if there are none."""
+        if self._misread:
+            raise ConfigError(f"{self._path} {self._misread}")
+        for key in _ADDRESS_KEYS:
+            if text := self._properties.text(key):
+                return parse_addresses(text, self._properties.where(key))
+        raise ConfigError(f"no cluster specified: {self._path} has no bootstrap.servers. Add -b HOST:PORT")
+
+    def notes(self) -> Iterator[str]:
+        """Yield a message for each way in which the connection may differ from what the user expects."""
+        if self._misread:
+            yield f"Connecting with PLAINTEXT: {self._path} {self._misread}."
+        if (module := kafka_opts_login(self._properties)) is not None:
+            yield f"Authenticating as {module.principal}, from {kafka_opts_jaas_file()} (KAFKA_OPTS)."
+        for key, entry in self._entries.items():
+            aliases = {match["alias"] for match in PLACEHOLDER.finditer(entry.value)} & USUAL_ALIASES.keys()
+            if aliases and PROVIDERS not in self._entries and key.startswith(("sasl.", "ssl.")):
+                yield (
+                    f"{self._properties.where(key)}: the ${{…}} placeholder is used as literal text. "
+                    f"To resolve it, add {PROVIDERS}={','.join(sorted(aliases))}."
+                )
+
+
+def _is_read_once(path: Path) -> bool:
+    """Return whether a second read would block, as on a named pipe or a terminal. `<(…)` does not block."""
+    try:
+        return path.is_char_device() or (path.is_fifo() and path.parts[1:2] not in (("dev",), ("proc",)))
+    except OSError:
+        return False

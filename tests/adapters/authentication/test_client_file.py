@@ -1,0 +1,106 @@
+"""What a client properties file takes from `KAFKA_OPTS`, and the notes about files that would be misread."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.authentication import client_properties
+from ktui.adapters.authentication.client_file import ClientFile
+from ktui.adapters.authentication.client_properties import parse_security, read_security
+from ktui.adapters.authentication.security import KerberosLogin
+from ktui.adapters.common.errors import ConfigError
+from tests.support.sample_files import kafka_opts
+
+SASL = "security.protocol=SASL_SSL\n"
+JAAS = """
+// KafkaClient { a.PlainLoginModule required username="old" password="it's old"; };
+KafkaServer { a.PlainLoginModule required username="broker" password="b"; };
+KafkaClient {
+  a.Krb5LoginModule required useKeyTab=true keyTab="${user.home}/k" principal="ops@X" serviceName=kafka;
+  /* two modules */ a.PlainLoginModule required username="ops" password="};//\\"";
+};
+"""
+
+
+@pytest.fixture(autouse=True)
+def jaas(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("KAFKA_OPTS", kafka_opts("'my jaas'"))
+    monkeypatch.setattr(client_properties, "find_spec", lambda name: object())
+    Path("my jaas").write_text(JAAS)
+
+
+def written(text: str) -> str:
+    Path("client").write_text(text)
+    return "client"
+
+
+def test_kafka_opts_supplies_missing_credentials_and_the_principal_is_named() -> None:
+    path = written(SASL + "sasl.mechanism=plain")
+    assert read_security(path).login.password.reveal() == '};//"'
+    assert list(ClientFile(path).notes()) == ["Authenticating as ops, from my jaas (KAFKA_OPTS)."]
+    assert read_security(written(SASL)).login == KerberosLogin("kafka", f"{Path.home()}/k", "ops@X")
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["", "acks=all", "security.protocol: SSL", "client.rack=a", SASL + "sasl.username=me\nsasl.password=p"],
+)
+def test_other_files_ignore_kafka_opts_and_get_no_note(text: str) -> None:
+    Path("my jaas").unlink()
+    assert read_security(written(text)) == parse_security(text, "client")
+    assert not list(ClientFile("client").notes())
+
+
+def test_text_never_gets_the_credentials_in_kafka_opts() -> None:
+    with pytest.raises(ConfigError, match="required for PLAIN"):
+        parse_security(SASL + "sasl.mechanism=PLAIN", "pasted text")
+
+
+def test_a_brokers_section_is_not_used_for_a_client() -> None:
+    Path("my jaas").write_text(JAAS.replace("KafkaClient", "Client"))
+    with pytest.raises(ConfigError, match="no KafkaClient section"):
+        read_security(written(SASL + "sasl.mechanism=PLAIN"))
+
+
+@pytest.mark.parametrize(
+    ("text", "login"),
+    [
+        ("sasl.kerberos.keytab=/k\nsasl.kerberos.principal=a@X", KerberosLogin("kafka", "/k", "a@X")),
+        ("sasl.mechanisms=GSSAPI", KerberosLogin("kafka")),
+        ("sasl.kerberos.service.name=bus", KerberosLogin("bus")),
+    ],
+)
+def test_librdkafkas_kerberos_settings(text: str, login: KerberosLogin) -> None:
+    assert parse_security(SASL + text, "kcat.conf").login == login
+
+
+@pytest.mark.parametrize(
+    ("text", "cause"),
+    [
+        ("kafka:\n  tls: true", "YAML"),
+        ('{"ssl": true}', "JSON"),
+        ("[kafka]\ntls = true", "TOML"),
+        ("export KAFKA_TLS=1", "environment file"),
+        ("-----BEGIN CERTIFICATE-----", "PEM"),
+        (JAAS, "JAAS"),
+        ("broker.id=1", "--server-config"),
+        ("sasl.mechanism=PLAIN", "no security.protocol"),
+        ("tls: true", "no Kafka client properties"),
+    ],
+)
+def test_plaintext_is_never_assumed_silently(text: str, cause: str) -> None:
+    (note,) = ClientFile(written(text)).notes()
+    assert "PLAINTEXT" in note
+    assert cause in note
+    with pytest.raises(ConfigError, match=cause):
+        ClientFile("client").bootstrap_servers()
+
+
+def test_a_named_pipe_is_left_for_the_connection() -> None:
+    os.mkfifo("pipe")
+    with pytest.raises(ConfigError, match="only once"):
+        ClientFile("pipe")

@@ -1,0 +1,185 @@
+"""The bundle in a minimal Debian without Python, run by an ordinary user whose home directory is read-only."""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final
+
+import fastavro
+import pytest
+from confluent_kafka import Producer
+
+from tests.integration.secured_nodes import CA, SecuredNode, combined_node
+from tests.support.network import sshd
+from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.terminal import ROOT, Terminal
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(1500)]
+BUNDLE: Final = "opt/my tools/ktui"
+SCHEMA: Final = {"type": "record", "name": "Order", "fields": [{"name": "cents", "type": "long"}]}
+_ENTER: Final = (
+    'mount --rbind /dev "$0/dev" && mount -t proc proc "$0/proc" && exec chroot --userspec=ops "$0" "$@"'
+)
+
+
+def output_of(*command: object, code: int = 0, cwd: Path | None = None) -> str:
+    result = subprocess.run(list(map(str, command)), cwd=cwd, capture_output=True, text=True, check=False)
+    assert result.returncode == code, result.stdout + result.stderr
+    return result.stderr if code else result.stdout
+
+
+def as_user(root: Path, *command: str) -> list[str]:
+    """Return a command line that runs as `ops` inside the root. Its mounts end with the process."""
+    env = (
+        "env",
+        "-i",
+        "HOME=/home/ops",
+        "PATH=/usr/local/bin:/usr/bin",
+        "TERM=xterm-256color",
+        "LANG=C.UTF-8",
+    )
+    return [str(shutil.which("unshare")), "--mount", "sh", "-c", _ENTER, str(root), *env, *command]
+
+
+@pytest.fixture(scope="module")
+def archive(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    if built := os.environ.get("KTUI_TEST_BUNDLE"):
+        return Path(built).resolve()
+    if sys.platform != "linux" or not all(map(shutil.which, ("micromamba", "objdump"))):
+        pytest.skip("needs Linux, micromamba and binutils")
+    directory = tmp_path_factory.mktemp("dist")
+    output_of(sys.executable, ROOT / "dev.py", "bundle", "--output", directory)
+    return next(directory.glob("*.tar.gz"))
+
+
+@pytest.fixture(scope="module")
+def unpacked(archive: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    directory = tmp_path_factory.mktemp("unpacked")
+    output_of("tar", "xf", archive, "-C", directory)
+    yield directory / "ktui"
+    shutil.rmtree(directory)
+
+
+@pytest.fixture(scope="module")
+def root(unpacked: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    if not shutil.which("debootstrap") or subprocess.call(["unshare", "--mount", "true"]):
+        pytest.skip("needs debootstrap and root")
+    root = tmp_path_factory.mktemp("debian") / "root"
+    if prepared := os.environ.get("KTUI_TEST_ROOTFS"):
+        output_of("cp", "-a", prepared, root)
+    else:
+        options = ("--variant=minbase", "--include=ca-certificates,openssh-client")
+        output_of("unshare", "--mount", "debootstrap", *options, "bookworm", root)
+    output_of("chroot", root, "useradd", "ops")
+    (root / "home/ops/.config/ktui").mkdir(parents=True)
+    shutil.copytree(unpacked, root / BUNDLE, copy_function=os.link)
+    (root / "usr/local/bin/ktui").symlink_to(f"/{BUNDLE}/ktui")
+    yield root
+    shutil.rmtree(root)
+
+
+@pytest.fixture(scope="module")
+def node(root: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[SecuredNode]:
+    """A broker with one Avro record in `orders`, and its client properties in /etc/kcat.conf."""
+    with combined_node(tmp_path_factory.mktemp("node")) as node:
+        settings = node.librdkafka_settings()
+        (root / "etc/kcat.conf").write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+        producer, value = Producer(settings), io.BytesIO()
+        fastavro.schemaless_writer(value, SCHEMA, {"cents": 4711})
+        producer.produce("orders", value.getvalue())
+        assert producer.flush(SERVER_PATIENCE_S) == 0
+        yield node
+
+
+def test_size_checksum_and_licences(archive: Path, unpacked: Path) -> None:
+    assert archive.stat().st_size < 80_000_000
+    output_of("sha256sum", "--check", f"{archive.name}.sha256", cwd=archive.parent)
+    licensed = {
+        path.name.rpartition("-")[0].lower().replace("_", "-") for path in unpacked.glob("licenses/*")
+    }
+    locked = re.findall(
+        r"^([\w-]+)==\S+ \\", (ROOT / "locks/requirements-bundle.lock").read_text(), re.MULTILINE
+    )
+    assert {"python", "openssl", "gssapi", "kafka-ktui", "textual", *locked} <= licensed
+
+
+def test_no_binary_needs_more_than_rhel_8_has(unpacked: Path) -> None:
+    listing = output_of("readelf", "--version-info", unpacked / "bin/python3", *unpacked.rglob("*.so*"))
+    for library, newest in (("GLIBC", (2, 28)), ("GLIBCXX", (3, 4, 25))):
+        versions = re.findall(rf"Name: {library}_([\d.]+)", listing)
+        assert max(tuple(map(int, version.split("."))) for version in versions) <= newest
+
+
+def test_openssl_reads_nothing_from_the_build_directory(unpacked: Path) -> None:
+    script = "import ssl; print(ssl.get_default_verify_paths().openssl_capath)"
+    assert output_of(unpacked / "bin/python3", "-c", script).startswith("/nonexistent/")
+
+
+def test_the_host_has_no_python_and_no_writable_home(root: Path) -> None:
+    assert not [*root.glob("usr/bin/python*"), *root.glob("usr/lib/python*")]
+    assert "Permission denied" in output_of(*as_user(root, "touch", "/home/ops/file"), code=1)
+
+
+def test_the_extras_load_whatever_python_settings_the_user_has(root: Path) -> None:
+    script = (
+        "import gssapi, fastavro, jsonschema, google.protobuf.descriptor, proto_schema_parser, puresasl.client, "
+        "aws_msk_iam_sasl_signer.MSKAuthTokenProvider, plotext, sys; print(*sys.path, sep=':')"
+    )
+    command = as_user(root, "PYTHONHOME=/usr", "PYTHONPATH=/etc", f"/{BUNDLE}/bin/python3", "-c", script)
+    assert all(entry.startswith(f"/{BUNDLE}/") for entry in output_of(*command).split(":"))
+
+
+def test_the_console(root: Path, node: SecuredNode) -> None:
+    with Terminal(as_user(root, "ktui", "-c", "/etc/kcat.conf", "--screen", "topics")) as terminal:
+        terminal.wait_for("orders")
+        terminal.press("q")
+        assert terminal.wait_exit() == 0
+
+
+def test_an_avro_tail(root: Path, node: SecuredNode) -> None:
+    directory = root / "home/ops/.config/ktui"
+    (directory / "order.avsc").write_text(json.dumps(SCHEMA))
+    (directory / "config.toml").write_text(
+        f'[profiles.shop]\nbootstrap_servers = "{node.sasl}"\ncommand_config = "/etc/kcat.conf"\n'
+        'schemas = { orders = "order.avsc" }\n'
+    )
+    tail = ("tail", "orders", "-p", "shop", "--max", "1", "--json")
+    assert json.loads(output_of(*as_user(root, "ktui", *tail)))["value"] == {"cents": 4711}
+
+
+def test_tls_trusts_the_systems_cas(root: Path, node: SecuredNode) -> None:
+    (root / "etc/tls.properties").write_text(f"bootstrap.servers={node.tls}\nsecurity.protocol=SSL\n")
+    command = as_user(root, "ktui", "topic", "list", "-c", "/etc/tls.properties")
+    assert "certificate was rejected" in output_of(*command, code=2)
+    shutil.copy(CA, root / "usr/local/share/ca-certificates/test.crt")
+    output_of("chroot", root, "env", "-i", "PATH=/usr/sbin:/usr/bin", "update-ca-certificates")
+    assert "orders" in output_of(*command)
+
+
+def test_via_ssh(root: Path, node: SecuredNode, tmp_path: Path) -> None:
+    if reason := sshd.why_not():
+        pytest.skip(reason)
+    with sshd.Sshd(tmp_path) as server:
+        keys = root / "home/ops/.ssh"
+        keys.mkdir(exist_ok=True)
+        shutil.copy(tmp_path / "user", keys / "id_ed25519")
+        shutil.copy(tmp_path / "known_hosts", keys)
+        output_of("chroot", root, "chown", "ops", "/home/ops/.ssh/id_ed25519")
+        hidden = f"{sshd.NAMES[0]}:{node.sasl.partition(':')[2]}"  # Only the SSH server knows this name.
+        options = ("-b", hidden, "-c", "/etc/kcat.conf", "--via", f"ssh:root@{server.address}")
+        assert "orders" in output_of(*as_user(root, "ktui", "topic", "list", *options))
+
+
+def test_a_change_says_where_the_audit_log_can_go(root: Path, node: SecuredNode) -> None:
+    create = ("ktui", "topic", "create", "audited", "-c", "/etc/kcat.conf")
+    assert "XDG_STATE_HOME" in output_of(*as_user(root, *create), code=3)
+    output_of(*as_user(root, "XDG_STATE_HOME=/tmp/state", *create))
+    assert "audited" in node.topics()

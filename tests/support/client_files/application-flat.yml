@@ -1,0 +1,7 @@
+spring:
+  kafka:
+    bootstrap-servers: BROKER_ADDRESS
+    properties:
+      security.protocol: SASL_PLAINTEXT
+      sasl.mechanism: PLAIN
+      sasl.jaas.config: org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="sunny meadow";

@@ -1,0 +1,9 @@
+contexts:
+  default:
+    brokers:
+      - BROKER_ADDRESS
+    sasl:
+      enabled: true
+      username: admin
+      password: sunny meadow
+      mechanism: plaintext

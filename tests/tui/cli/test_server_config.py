@@ -1,0 +1,128 @@
+"""The connection settings that `--server-config` and `-c` derive from a file. Nothing here connects."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+import pytest
+
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
+from ktui.tui.cli.connection_notes import connection_notes
+from ktui.tui.cli.options import add_connection_options
+from ktui.tui.cli.target import target_from_options
+from ktui.tui.profiles.config import config_path
+from tests.support.sample_files import write_samples
+
+SERVER = ("--server-config", "server.properties")
+BROKER = (Address("127.0.0.1", 1),)
+
+
+@pytest.fixture(autouse=True)
+def samples(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("socket.getfqdn", lambda: "this.invalid")
+    write_samples(tmp_path, "127.0.0.1:1", "127.0.0.1:2")
+
+
+def target(*arguments: str) -> ConnectionConfig:
+    command = click.command("test")(add_connection_options(lambda **given: target_from_options(given)))
+    return command.main(arguments, standalone_mode=False)
+
+
+def server(settings: str) -> ConnectionConfig:
+    Path("server.properties").write_text("\n".join(["log.dirs=/data", *settings.split()]))
+    return target(*SERVER)
+
+
+def test_client_properties_supply_the_brokers_only_if_nothing_else_does(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    assert target("-c", "kcat.conf").bootstrap_servers == BROKER
+    assert not target("-c", "kcat.conf", "-z", "127.0.0.1:3").bootstrap_servers
+    monkeypatch.setenv("KTUI_BOOTSTRAP_SERVER", "127.0.0.1:4")
+    assert target("-c", "kcat.conf").bootstrap_servers[0].port == 4
+
+
+def test_each_listener_gets_its_own_security_and_changes_need_the_flag() -> None:
+    found = target(*SERVER)
+    assert (found.bootstrap_servers, found.bootstrap_controllers[0].port) == (BROKER, 2)
+    assert found.security_for_brokers().reread().principal == "User:admin"
+    assert found.security_for_controllers().protocol == "PLAINTEXT"
+    assert (found.is_read_only, target(*SERVER, "--allow-writes").is_read_only) == (True, False)
+    assert format_ktui_command(["status"], found).count(" ".join(SERVER)) == 1
+
+
+def test_only_the_command_line_redirects_the_brokers_credentials(monkeypatch: pytest.MonkeyPatch) -> None:
+    config_path().parent.mkdir(parents=True, exist_ok=True)
+    config_path().write_text(
+        '[profiles.p]\nbootstrap_servers = "127.0.0.1:5"\nvia = "socks5://127.0.0.1:6"\nallow_writes = true\n'
+        'protected_topics = ["pay*"]'
+    )
+    monkeypatch.setenv("KTUI_PROFILE", "p")
+    monkeypatch.setenv("KTUI_BOOTSTRAP_SERVER", "127.0.0.1:4")
+    found = target(*SERVER)
+    assert (found.bootstrap_servers, found.via, found.is_read_only) == (BROKER, None, True)
+    assert found.protected_topics == ("pay*",)
+    assert target(*SERVER, "-b", "127.0.0.1:7").bootstrap_servers[0].port == 7
+
+
+@pytest.mark.parametrize(
+    ("settings", "address"),
+    [
+        ("", "this.invalid:9092"),
+        ("host.name=old.invalid port=6667", "old.invalid:6667"),
+        ("listeners=SSL://:1,plaintext://:2", "this.invalid:2"),
+        ("listeners=PLAINTEXT://0.0.0.0:1 advertised.listeners=PLAINTEXT://[::1]:2", "[::1]:2"),
+        (
+            "listeners=PLAINTEXT://:1,SSL://:2 security.inter.broker.protocol=SSL ssl.keystore.location=unneeded",
+            "this.invalid:2",
+        ),
+    ],
+)
+def test_the_inter_broker_address(settings: str, address: str) -> None:
+    assert list(map(str, server(settings).bootstrap_servers)) == [address]
+
+
+@pytest.mark.parametrize(
+    ("settings", "expected"),
+    [
+        ("", (True, False)),
+        ("process.roles=broker", (False, True)),
+        ("zookeeper.metadata.migration.enable=true", (True, True)),
+    ],
+)
+def test_zookeeper_and_controllers_through_a_migration(settings: str, expected: tuple[bool, bool]) -> None:
+    quorum = "controller.quorum.voters=1@[::1]:2 controller.listener.names=C"
+    found = server(f"zookeeper.connect=[::1]:3/kafka {quorum} {settings}")
+    assert (bool(found.zookeeper), bool(found.bootstrap_controllers)) == expected
+
+
+def test_kerberos_for_zookeeper_is_left_out_with_a_note() -> None:
+    Path("kafka_server_jaas.conf").write_text("Client { a.Krb5LoginModule required useKeyTab=true; };")
+    found = server("zookeeper.connect=[::1]:3")
+    assert load_target_zk_config(found).sasl is None
+    assert "without SASL" in connection_notes(found)[1]
+
+
+@pytest.mark.parametrize(
+    ("settings", "cause"),
+    [
+        ("process.roles=controller", "only a controller"),
+        ("listeners=SSL://:1", "PLAINTEXT is missing"),
+        ("listeners=A://:1 inter.broker.listener.name=A", "A has no valid security protocol"),
+        ("listeners=SASL_SSL://:1 security.inter.broker.protocol=SASL_SSL", "sasl_ssl.gssapi.*KAFKA_OPTS"),
+    ],
+)
+def test_errors_name_the_cause(settings: str, cause: str) -> None:
+    with pytest.raises(ConfigError, match=cause):
+        server(settings)
+
+
+def test_client_properties_are_not_taken_for_a_default_broker() -> None:
+    with pytest.raises(ConfigError, match="use -c"):
+        target("--server-config", "client.properties")

@@ -1,0 +1,66 @@
+"""Other tools' files, config providers and a broker's own file in the connection form."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from textual.events import Paste
+
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.connect.pasted import ConsentRequiredError, parse_connection_text
+from tests.support.network.strangers import closed_port
+from tests.support.sample_files import PASSWORD, write_samples
+from tests.tui.connect.test_app import made, wait_for
+
+
+@pytest.fixture(autouse=True)
+def address(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
+    monkeypatch.chdir(tmp_path)
+    address = str(closed_port())
+    write_samples(tmp_path, address, address)
+    return address
+
+
+@pytest.mark.parametrize("name", ["kaf.yml", "kafkactl.yml", "rpk.yaml", "dot.env", "application.yml"])
+def test_other_tools_files_fill_the_form(name: str, address: str) -> None:
+    found = parse_connection_text(Path(name).read_text() + "registry:\n  password: other\n")
+    assert found == {"address": address, "user": "admin", "password": PASSWORD, "mechanism": "PLAIN"}
+
+
+def test_a_brokers_credentials_never_enter_the_form() -> None:
+    with pytest.raises(ConfigError, match="--server-config"):
+        parse_connection_text(Path("server.properties").read_text())
+
+
+@pytest.mark.parametrize("name", ["provider-env.properties", "placeholder.properties"])
+def test_nothing_is_read_before_consent(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(ConsentRequiredError) as request:
+        parse_connection_text(Path(name).read_text())
+    assert request.value.sources == ["the environment variable PW (for sasl.jaas.config)"]
+    monkeypatch.setenv("PW", "set later")
+    assert request.value.resolve()["password"] == "set later"
+
+
+@pytest.mark.parametrize("is_path", [False, True])
+@pytest.mark.parametrize("agrees", [False, True])
+async def test_the_form_shows_the_source_and_the_address(
+    tmp_path: Path, address: str, agrees: bool, is_path: bool
+) -> None:
+    text = f"bootstrap.servers={address}\n{(tmp_path / 'provider-file.properties').read_text()}"
+    (tmp_path / "a.b").write_text(text)
+    app = made(tmp_path)
+    async with app.run_test(size=(80, 24)) as pilot:
+        await pilot.press("enter")
+        await wait_for(app, pilot, "Address *")
+        form = app.screen
+        if is_path:
+            await pilot.press(*"a.b", "ctrl+s")
+        else:
+            app.post_message(Paste(text))
+        await wait_for(
+            app, pilot, f"{address}, these settings would use: - pw in the file secrets.properties"
+        )
+        await pilot.press("enter", *((*"yes", "enter") if agrees else ("escape",)))
+        await wait_for(app, pilot, "admin" if agrees else "Address *")
+        assert form.values().get("password") == (PASSWORD if agrees else None)

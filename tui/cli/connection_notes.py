@@ -1,0 +1,40 @@
+"""Reports credentials that the user did not name, and files that may not do what the user expects."""
+
+from __future__ import annotations
+
+import contextlib
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.exits import print_note
+from ktui.tui.cli.target import with_file_addresses
+
+
+def connection_notes(target: ConnectionConfig) -> tuple[str, ...]:
+    """Return the notes about a target's files. An unusable file is skipped, since connecting reports it."""
+    notes: list[str] = []
+    if target.server_config:
+        from ktui.tui.cli.server_config import server_config_notes
+
+        with contextlib.suppress(ConfigError):
+            notes += server_config_notes(target, target.server_config)
+    for path in filter(None, (target.command_config, target.controller_command_config)):
+        from ktui.adapters.authentication.client_file import ClientFile
+
+        with contextlib.suppress(ConfigError):
+            notes += ClientFile(path).notes()
+    return tuple(dict.fromkeys(notes))
+
+
+def print_connection_notes(target: ConnectionConfig) -> None:
+    """Print the notes about a target's files to standard error."""
+    for note in connection_notes(target):
+        print_note(note)
+
+
+def print_missing_address_note(target: ConnectionConfig) -> None:
+    """Print why the client properties supplied no brokers, for a command that continues without a cluster."""
+    try:
+        with_file_addresses(target)
+    except ConfigError as error:
+        print_note(str(error))
