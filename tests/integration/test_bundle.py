@@ -152,7 +152,7 @@ def test_an_avro_tail(root: Path, node: SecuredNode) -> None:
         'schemas = { orders = "order.avsc" }\n'
     )
     tail = ("tail", "orders", "-p", "shop", "--max", "1", "--json")
-    assert json.loads(output_of(*as_user(root, "ktui", *tail)))["value"] == {"cents": 4711}
+    assert json.loads(output_of(*as_user(root, "ktui", *tail)))["decoded"]["value"] == {"cents": 4711}
 
 
 def test_tls_trusts_the_systems_cas(root: Path, node: SecuredNode) -> None:
