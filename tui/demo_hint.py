@@ -42,6 +42,8 @@ def demo_hint(state: ConsoleState, pages: PageStack) -> tuple[StatusSegment, ...
     """Return the hint for the current point in the recording and the current screen."""
     is_paused = state.player is not None and not state.player.playing.is_running
     aside = _press(state.key("pause"), "resumes") if is_paused else ()
+    if not aside and pages.here.screen != ScreenName.TAIL:
+        aside = _press(state.key(ScreenName.TAIL), "records")
     return (
         StatusSegment((TextRun(" DEMO ", Tone.BADGE_BLUE),), rank=2),
         StatusSegment(_advice(state, pages)),
@@ -51,6 +53,15 @@ def demo_hint(state: ConsoleState, pages: PageStack) -> tuple[StatusSegment, ...
 
 def _advice(state: ConsoleState, pages: PageStack) -> Line:
     """Say what has happened and which key shows more."""
+    if pages.here.screen == ScreenName.TAIL:
+        if pages.here.subject is None:
+            return line("Select a topic, such as payments, and press ", *_press("enter", "for its records."))
+        return line(
+            "Press ",
+            *_press(state.key("filter"), "and type "),
+            *_press("key=customer-7", "or "),
+            TextRun(".amount > 100", Tone.KEY),
+        )
     if pages.can_go_back:
         return line("Press ", *_press("esc", "to go back, or "), *_press(state.key("help"), "for help."))
     tip = _choose_tip(state)

@@ -21,6 +21,7 @@ from ktui.adapters.zookeeper.cluster_lookup import read_registrations
 from ktui.adapters.zookeeper.config_branch import ConfigBranch
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.protocol import OpenSession, SessionState, ZkSession
+from ktui.adapters.zookeeper.connection.server_status import ServerStatus, read_server_statuses
 from ktui.adapters.zookeeper.connection.session import KazooSession
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.decode import CONTROLLER, DELETE_TOPICS, MIGRATION, parse_controller
@@ -108,6 +109,10 @@ class ZooKeeperSource:
         """Whether any data has been reported that could become stale."""
         self.has_read_members = False
         """Whether the brokers, the controller and the cluster mode have been read once, or access was denied."""
+
+    async def server_statuses(self) -> list[ServerStatus]:
+        """Query the state of each server in the connect string."""
+        return await read_server_statuses(self._ensemble, self._config)
 
     # -- ports.Source -----------------------------------------------------------------------------------
 

@@ -42,6 +42,8 @@ class ResourceType:
     """The function that returns the resource on the detail screen, given the subject of the location."""
     for_name: Callable[[ClusterSnapshot, str, str], str | None] | None = None
     """The function that picks a command for an unknown word after `:`, given the word and the remaining text."""
+    has_demo_samples: bool = False
+    """Whether the demo can read samples of this type, although recordings hold none."""
 
     def specialized_command(self, command: str) -> Command | None:
         """Return this type's version of a generic command, or None if it has none.

@@ -22,6 +22,14 @@ KINDS: Final[tuple[ResourceType, ...]] = tuple(
     import_module(f"ktui.tui.resources.{name}").RESOURCE_TYPE for name in FILES
 )
 _BY_NAME: Final = {kind.name: kind for kind in KINDS}
+SAMPLE_COMMANDS: Final = frozenset(
+    command.name
+    for kind in KINDS
+    if kind.has_demo_samples
+    for command in (*(screen.command for screen in kind.screens), *kind.commands)
+    if not command.changes_cluster
+)
+"""The commands that work in the demo, but in no other replay."""
 
 
 def resource_type_of(thing: Resource | None) -> ResourceType | None:

@@ -49,7 +49,7 @@ class Screen(NamedTuple):
     under: str = ""
     """The numbered screen whose tab this screen belongs to."""
     problems: tuple[ProblemKind, ...] = ()
-    """The kinds of problem that the tab counts."""
+    """The kinds of problem that the tab or the list of screens counts."""
     is_useful: Callable[[ClusterState], bool] = _always_true
     """The predicate for whether the cluster has data for this screen. The tab is hidden if not."""
     is_recorded: Callable[[ClusterState], bool] = _always_true

@@ -22,6 +22,7 @@ from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, COMMANDS
 from ktui.tui.actions.page_stack import Location, PageStack
+from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.application import startup_preview
 from ktui.tui.application.availability import disabled_reason
@@ -266,6 +267,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         can_go_back = self.page_stack.can_go_back or self.state.settings.leads_back
         first = self.pages.view.priority_keys()
         keymap, offered = self.state.settings.keymap, self.dispatch.offered()
+        if self.state.snapshot.is_metadata_frozen:  # An election needs the controller, so do not suggest one.
+            offered = frozenset(name for name in offered if not BY_NAME[name].needs_leaders)
         self.key_bar.show(
             keys.key_bar_entries(offered, keymap, self.size.width, has_way_back=can_go_back, first=first)
         )
@@ -489,6 +492,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self.state.newest,
             may_change=self.state.settings.may_change,
             is_replay=self.state.player is not None,
+            offered=SAMPLE_COMMANDS if self.state.has_records else (),
         )
 
     @on(CommandBar.CommandEntered)

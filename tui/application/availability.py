@@ -7,6 +7,7 @@ from typing import Final, Protocol
 
 from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
 from ktui.tui.actions.page_stack import Location, PageStack
+from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.screen_names import ScreenName
@@ -70,7 +71,11 @@ def disabled_reason(shown: ConsoleContext, command: Command) -> str | None:
 def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
     """Return the reason that this kind of console (live, replay or web) cannot run the command, or None if it can."""
     settings, is_replay = shown.state.settings, shown.state.player is not None
-    if is_replay and command.needs_cluster:
+    if (
+        is_replay
+        and command.needs_cluster
+        and not (shown.state.has_records and command.name in SAMPLE_COMMANDS)
+    ):
         return "Not available in a replay. This command needs a live cluster."
     if is_replay and command.name in SCREENS and not SCREENS[command.name].is_recorded(shown.state.picture):
         return "This recording has no data for that screen."

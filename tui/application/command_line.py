@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from itertools import islice
 from typing import Final
 
@@ -91,12 +91,17 @@ def _argument_error(command: Command, argument: str) -> str:
 
 
 def completions(
-    text: str, snapshot: ClusterSnapshot, *, may_change: bool, is_replay: bool = False
+    text: str,
+    snapshot: ClusterSnapshot,
+    *,
+    may_change: bool,
+    is_replay: bool = False,
+    offered: Collection[str] = (),
 ) -> list[str]:
     """Return the full command lines that complete the typed command or argument."""
     word, space, rest = text.lstrip().partition(" ")
     if not space:
-        return _complete_word(word, list(_completable_words(may_change, is_replay)))
+        return _complete_word(word, list(_completable_words(may_change, is_replay, offered)))
     command = BY_WORD.get(word)
     names = (
         None if command is None else _complete_theme if command.name == "theme" else command.argument.names
@@ -116,9 +121,13 @@ def _complete_word(start: str, offered: list[tuple[str, ...]]) -> list[str]:
     return [words[0] for words in similar if words in offered]
 
 
-def _completable_words(may_change: bool, is_replay: bool) -> Iterable[tuple[str, ...]]:
+def _completable_words(
+    may_change: bool, is_replay: bool, offered: Collection[str]
+) -> Iterable[tuple[str, ...]]:
     """Return the words of each command that is allowed in this mode (live or replay, locked or unlocked)."""
-    commands = (c for c in dict.fromkeys(BY_WORD.values()) if c.in_replay in (None, is_replay))
+    commands = (
+        c for c in dict.fromkeys(BY_WORD.values()) if c.in_replay in (None, is_replay) or c.name in offered
+    )
     return (c.aliases for c in commands if may_change or not c.changes_cluster)
 
 

@@ -38,7 +38,8 @@ def loss_line(damage: PartitionImpact, loss: ImpactLevel, width: int) -> Line:
     )
     names = tuple(_topic_runs(damage.of[loss], available))
     if cell_width((*start, *names)) + text_width(meaning) > width:
-        meaning = ""
+        # The gap after the last name may not fit either.
+        return (*start, *names[:-1], TextRun(names[-1].text.rstrip(), names[-1].tone))
     return (
         *start,
         *names,

@@ -14,8 +14,16 @@ from ktui.aliases import method_aliases
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.records.reading.start import TailedCluster
 
 T = TypeVar("T")
+
+
+class RecordSource(Protocol):
+    """The part of a feed that reading records requires."""
+
+    def submit(self, work: Callable[[TailedCluster], Awaitable[T]]) -> Future[T]:
+        """Schedule `work` with the cluster to read from, and return a future for its result."""
 
 
 @method_aliases(wish="retry_now")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterable
 from datetime import tzinfo
+from functools import cached_property
 from uuid import UUID
 
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -19,7 +20,7 @@ from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.rates import RateRenderer, shared_scale_max
-from ktui.tui.console.feed import FeedPort, PlayerPort
+from ktui.tui.console.feed import FeedPort, PlayerPort, RecordSource
 from ktui.tui.console.past_traffic import PastTrafficSource
 from ktui.tui.console.recordings import OpenedRecording
 from ktui.tui.console.settings import ConsoleSettings
@@ -172,6 +173,20 @@ class ConsoleState:
     def now(self) -> float:
         """Return the current time in seconds since the epoch, or the time of the pause while the screen is paused."""
         return self._clock() if self._paused_at is None else self._paused_at
+
+    @property
+    def has_records(self) -> bool:
+        """Return whether records can be read. A recording holds none, but the demo has samples."""
+        return self.player is None or self.settings.is_demo
+
+    @cached_property
+    def records(self) -> RecordSource:
+        """Return the source that tails, searches and counts read from."""
+        if self.player is None or not self.settings.is_demo:
+            return self.feed
+        from ktui.tui.console.demo_records import DemoRecords
+
+        return DemoRecords(lambda: self.newest, self.player)
 
     def key(self, command: str) -> str:
         """Return the display form of a command's key, preferring the user's own binding."""

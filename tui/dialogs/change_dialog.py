@@ -232,9 +232,10 @@ class ChangeDialog(ConfirmName):
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""
-        self.post_message(
-            self.Progressed(progress.sentence, is_running=progress.stage is ChangeStage.WAITING)
-        )
+        message = progress.sentence
+        if progress.stage is ChangeStage.SENT:
+            message = "Deleting…" if self._action.startswith("Delete") else "Applying the change…"
+        self.post_message(self.Progressed(message, is_running=progress.stage is ChangeStage.WAITING))
 
     def on_change_dialog_progressed(self, event: Progressed) -> None:
         """Show a progress update in the status line, or switch to the screen that shows the progress."""
@@ -271,7 +272,7 @@ class ChangeDialog(ConfirmName):
         """Show the outcome as a notification, which stays longer for a failure."""
         self.app.notify(
             "\n".join(map(plain, lines)),
-            title=safe(self._subject),
+            title="" if f" {safe(self._subject)}" in plain(lines[0]) else safe(self._subject),
             severity="information" if went_well else "error",
             timeout=LINE_S * (1 + len(lines)) if went_well else FAILURE_TIMEOUT_S,
             markup=False,

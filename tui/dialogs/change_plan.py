@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from ktui.adapters.changes.change import ChangeSubject, SubjectKind
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
 from ktui.tui.text.disk_chart import concentration_lines, disk_chart
 from ktui.tui.text.sanitise import safe
@@ -21,10 +22,11 @@ _SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
 def target_line(subject: str, cluster: str, environment: str | None) -> Line:
     """Return the line that names the resource being changed, its cluster and the environment."""
     suffix = f" ({safe(environment)})" if environment else ""
+    name = f"{safe(cluster)}{suffix}"
+    if subject == ChangeSubject(SubjectKind.CLUSTER).text:
+        return line("Cluster ", TextRun(name, Tone.BAD if suffix else Tone.TITLE))
     return line(
-        TextRun(safe(subject), Tone.TITLE),
-        "   in  ",
-        TextRun(f"{safe(cluster)}{suffix}", Tone.BAD if suffix else Tone.NORMAL),
+        TextRun(safe(subject), Tone.TITLE), "   in  ", TextRun(name, Tone.BAD if suffix else Tone.NORMAL)
     )
 
 
@@ -65,13 +67,14 @@ def is_successful(outcome: ChangeOutcome) -> bool:
 
 
 def outcome_lines(outcome: ChangeOutcome) -> tuple[Line, ...]:
-    """Format a change's outcome as lines: its summary, its notes and the paths of any saved files."""
+    """Format a change's outcome as lines: its summary, its notes and the way to undo it."""
     tone = Tone.GOOD if is_successful(outcome) else Tone.WARN
     lines: list[Line] = [(TextRun(safe(outcome.sentence), tone),)]
     lines += [line(safe(note)) for note in outcome.notes]
-    lines += [
-        line(TextRun(f"Definition saved to {safe(str(path))}", Tone.MUTED)) for path in outcome.saved_to
-    ]
+    if len(outcome.saved_to) == 1:
+        lines.append(line("Use :recreate to restore it empty."))
+    elif outcome.saved_to:
+        lines.append(line("Use :recreate TOPIC to restore them empty."))
     if outcome.rollback_path is not None:
         lines.append(line(TextRun(f"Rollback file: {safe(str(outcome.rollback_path))}", Tone.MUTED)))
     return tuple(lines)

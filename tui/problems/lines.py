@@ -18,8 +18,9 @@ from ktui.tui.problems.descriptions import (
     subject_names,
 )
 from ktui.tui.problems.outage import summarize_outage
-from ktui.tui.problems.recovery import describe_recovery
+from ktui.tui.problems.recovery import describe_recovery, describe_step
 from ktui.tui.text.formats import counted, number
+from ktui.tui.text.read_failures import zookeeper_error
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -143,6 +144,31 @@ def next_step_line(
     return next((line for line in longer if cell_width(line) <= width), base)
 
 
+def recovery_list_line(
+    problems: Sequence[Problem], snapshot: ClusterSnapshot, key: HintLookup, width: int
+) -> Line:
+    """Number the steps that bring all nodes back, as in `Next: 1. start ZooKeeper   2. start broker 3`.
+
+    The line is empty unless there are several steps, they fit, and they fix the first of the problems.
+    """
+    steps = recovery_steps(problems)
+    if len(steps) < 2 or not any(problems[0] in step for step in steps):
+        return ()
+    line: Line = (TextRun("Next:", Tone.TITLE),)
+    for position, step in enumerate(steps, 1):
+        gap = " " if position == 1 else "   "
+        line += (TextRun(f"{gap}{position}. ", Tone.MUTED), TextRun(describe_step(step)))
+    if (displaced := snapshot.topics.health.not_preferred_leader) and (elect := key("elect")):
+        election = (
+            TextRun(f"   {len(steps) + 1}. ", Tone.MUTED),
+            TextRun("press "),
+            TextRun(elect, Tone.KEY),
+            TextRun(f" to elect {counted(displaced, 'leader')}"),
+        )
+        line += election if cell_width(line + election) <= width else ()
+    return line if cell_width(line) <= width else ()
+
+
 def impact_lines(
     problem: Problem, snapshot: ClusterSnapshot, times: TimeFormatter, width: int
 ) -> Iterator[Line]:
@@ -160,7 +186,9 @@ def impact_lines(
             )
     elif impact := describe_effect(problem.effect):
         yield (TextRun(impact),)
-    if problem.reason:
+    if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE and problem.reason:
+        yield (TextRun("Error    ", Tone.TITLE), TextRun(safe(zookeeper_error(problem.reason)), Tone.MUTED))
+    elif problem.reason:
         yield (TextRun(safe(problem.reason), Tone.MUTED),)
     if problem.kind is ProblemKind.UNCLEAN_ELECTION:
         yield (TextRun(_unclean_explanation(problem), Tone.MUTED),)

@@ -130,6 +130,7 @@ RESOURCE_TYPE: Final = ResourceType(
                "handler idle, gc pauses, jmx"),
         Screen("upgrade", "upgrade.view.UpgradeView", "", "check readiness for KRaft or a new release",
                ("brokers", "topics", "upgrade"), argument=Argument("[VERSION]"), in_replay=False, under="brokers",
+               problems=(ProblemKind.UPGRADE_NOT_FINALIZED,),
                keywords="upgrade check, migrate to kraft, kraft migration, zookeeper migration, kafka 4, finalize, "
                "metadata.version, feature levels, inter.broker.protocol.version"),
         Screen("broker-settings", "brokers.settings_view.BrokerSettingsView", "", "", ("broker-settings",),

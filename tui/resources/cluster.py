@@ -2,14 +2,30 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Final
 
+from ktui.frozen import frozen
+from ktui.tui.actions.command import Command, CommandLocation, HelpGroup
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selection import Resource
 from ktui.tui.resources.topics import TOPICS_FILTER
 
 if TYPE_CHECKING:
     from ktui.tui.actions.required_permissions import DataAccess
+
+
+@frozen
+class SelectedRelease(Resource):
+    """The Kafka release that the upgrade screen leads to."""
+
+    kind = "cluster"
+    version: str
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        return {"release_version": self.version}
 
 
 def _read_access() -> tuple[DataAccess, ...]:
@@ -41,6 +57,11 @@ RESOURCE_TYPE: Final = ResourceType(
                argument=TOPICS_FILTER, tab=("Events",),
                keywords="timeline, log, activity, what happened, leader changes, isr shrink, isr expand, flapping, "
                "unclean election, failover, isr changes, isr expansion, controller changes"),
+    ),
+    (
+        Command("finalize-upgrade", "", "raise features", "finalize an upgrade (KRaft)", HelpGroup.CHANGING,
+                aliases=("raise-features",), operation="finalize-upgrade", is_local=True, needs_selection=True,
+                where=CommandLocation("upgrade", "Select the step that finalizes")),
     ),
     read_access=_read_access,
 )  # fmt: skip

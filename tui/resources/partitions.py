@@ -46,7 +46,7 @@ RESOURCE_TYPE: Final = ResourceType(
                keywords="isr, in-sync replicas, replicas, leaders, followers, replica assignment, elr, shards, "
                "partition leader, leader epoch, eligible leader replicas"),
         Screen("moves", "reassignments.view.ReassignmentsView", "", "show the progress of reassignments", ("moves",),
-               title="reassignments", word="reassignments", in_replay=False,
+               title="reassignments", word="reassignments", in_replay=False, problems=(ProblemKind.MOVE_STUCK,),
                keywords="reassignment status, reassignment progress, throttle, replication throttle"),
     ),
     (

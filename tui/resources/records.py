@@ -147,4 +147,5 @@ RESOURCE_TYPE: Final = ResourceType(
                 "copy records between topics"),
     ),
     read_access=_read_access,
+    has_demo_samples=True,
 )  # fmt: skip

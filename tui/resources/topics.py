@@ -211,7 +211,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 "delete old records, wipe topic"),
         Command("recreate", "", "recreate topic", "recreate a deleted topic, without its data", HelpGroup.CHANGING,
                 aliases=("recreate",), argument=NEW_TOPIC, operation="create-topic",
-                opens="views.topics.changes.recreate", keywords="undelete, restore topic, undo delete"),
+                opens="views.topics.changes.recreate", keywords="undo, undelete, restore topic, undo delete"),
     ),
     _read_access,
     page=ScreenName.TOPIC,

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.problems.model import TRANSACTION_KINDS, ProblemKind
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.frozen import frozen
 from ktui.tui.actions.command import FILTER, Argument, Command, CommandLocation, HelpGroup
@@ -80,6 +81,7 @@ RESOURCE_TYPE: Final = ResourceType(
     (
         Screen("transactions", "transactions.view.TransactionsView", "", "list open and hanging transactions",
                ("topics", "transactions"), title="transactions", argument=FILTER, in_replay=False,
+               problems=(*TRANSACTION_KINDS, ProblemKind.OPEN_TRANSACTION),
                keywords="txn, open transactions, hanging transactions, find hanging, stuck transaction, "
                "last stable offset, lso, read committed, exactly once, eos"),
     ),

@@ -34,13 +34,13 @@ def describe_replica_lag(replica: QuorumReplica) -> str:
 
 
 def majority_status(quorum: Quorum) -> TextRun:
-    """Return styled text that says whether a majority of voters has caught up, such as `majority caught up: 3 of 3`."""
+    """Return styled text that says whether a majority of voters has caught up, such as `3/3 voters caught up`."""
     caught_up = sum(1 for voter in quorum.voters if is_caught_up(voter))
     unknown = sum(1 for voter in quorum.voters if is_caught_up(voter) is None)
     voters = len(quorum.voters)
     if 2 * caught_up > voters:
         tone = Tone.NORMAL if caught_up == voters else Tone.WARN
-        return TextRun(f"majority caught up: {caught_up} of {voters}", tone)
+        return TextRun(f"{caught_up}/{voters} voters caught up", tone)
     if 2 * (caught_up + unknown) > voters:
         return TextRun(f"majority unknown: {caught_up} of {voters} confirmed caught up", Tone.WARN)
     return TextRun(f"NO MAJORITY caught up: {caught_up} of {voters}", Tone.BAD)

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import re
+from collections.abc import Iterable, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.model import CLUSTER_MISMATCH, ClusterSnapshot, ReadFailure
-from ktui.tui.text.formats import NO_RIGHT, UNKNOWN, age
+from ktui.adapters.cluster.model import CLUSTER_MISMATCH, NO_ZOOKEEPER, ClusterSnapshot, ReadFailure
+from ktui.tui.text.formats import NO_RIGHT, UNKNOWN, age, first_few
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import unsupported_names, unsupported_note
 from ktui.widgets.text.cells import Line, TextRun, Tone
@@ -14,22 +15,27 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 DEFAULT_FAILURE_LINES: Final = 2
 MAX_FAILURE_LINES: Final = 12
 """The line limit on the problems screen, where users look for read failures."""
+_WITHHELD: Final = re.compile(r"^\w+ not sent: ")
+_STALE_ZOOKEEPER: Final = re.compile(r"its data is stale(?: \((.*)\))?$")
+_MAX_NAMES: Final = 3
 
 
 def read_failure_lines(
     faults: Iterable[ReadFailure], now: float, limit: int = DEFAULT_FAILURE_LINES
 ) -> tuple[Line, ...]:
-    """Format read failures as at most `limit` lines, with blocking failures and cluster mismatches first.
+    """Format read failures as one line per cause, at most `limit`, with blocking failures and mismatches first.
 
     If some do not fit, the last line says how many more there are. Unsupported data shares one muted line, if
     there is space for it.
     """
     faults = list(faults)
     failures = (fault for fault in faults if not fault.is_unsupported)
-    ordered = sorted(failures, key=lambda fault: (not fault.blocks, fault.what != CLUSTER_MISMATCH))
+    ordered = group_by_cause(
+        sorted(failures, key=lambda fault: (not fault.blocks, fault.what != CLUSTER_MISMATCH))
+    )
     shown = ordered if len(ordered) <= limit else ordered[: limit - 1]
-    lines = [_format_failure(fault, now) for fault in shown]
-    omitted = len(ordered) - len(shown)
+    lines = [_format_cause(group, now) for group in shown]
+    omitted = sum(map(len, ordered[len(shown) :]))
     if omitted:
         hint = TextRun("   press 5 to see all", Tone.MUTED) if limit == DEFAULT_FAILURE_LINES else TextRun("")
         lines.append((TextRun(f"▲ {omitted} more could not be read", Tone.WARN), hint))
@@ -38,12 +44,39 @@ def read_failure_lines(
     return tuple(lines)
 
 
-def _format_failure(fault: ReadFailure, now: float) -> Line:
-    """Format one read failure with its location, reason and age."""
-    where = f", {safe(fault.where)}" if fault.where else ""
-    reason = f": {safe(fault.reason)}"
-    since = TextRun(f"  for {age(now - fault.since)}", Tone.MUTED)
-    return (TextRun(f"▲ {safe(fault.what)}{where}", Tone.WARN), TextRun(reason), since)
+def group_by_cause(faults: Sequence[ReadFailure]) -> list[list[ReadFailure]]:
+    """Group the failures that have the same reason. Requests withheld for ZooKeeper's outage belong to that outage."""
+    outage = next(filter(is_zookeeper_outage, faults), None)
+    groups: dict[str, list[ReadFailure]] = {}
+    for fault in faults:
+        cause = _WITHHELD.sub("", fault.reason)
+        is_consequence = cause != fault.reason and "ZooKeeper" in cause
+        groups.setdefault(outage.reason if outage and is_consequence else cause, []).append(fault)
+    return list(groups.values())
+
+
+def is_zookeeper_outage(fault: ReadFailure) -> bool:
+    return (fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks
+
+
+def zookeeper_error(reason: str) -> str:
+    """Return the connection error within the reason of a ZooKeeper outage."""
+    stale = _STALE_ZOOKEEPER.search(reason)
+    return reason if stale is None else stale[1] or "no response"
+
+
+def _format_cause(faults: Sequence[ReadFailure], now: float) -> Line:
+    """Format the failures that have one cause: the data, its location, the reason and the age."""
+    first = faults[0]
+    if is_zookeeper_outage(first) and _STALE_ZOOKEEPER.search(first.reason):
+        subject, reason = "ZooKeeper data is stale", zookeeper_error(first.reason)
+    else:
+        data = list(dict.fromkeys(fault.what for fault in faults))
+        nodes = list(dict.fromkeys(fault.where for fault in faults if fault.where not in ("", "cluster")))
+        subject = ", ".join(first_few(names, _MAX_NAMES) for names in (data, nodes) if names)
+        reason = _WITHHELD.sub("", first.reason)
+    since = TextRun(f" ({age(now - min(fault.since for fault in faults))})", Tone.MUTED)
+    return (TextRun(f"▲ {safe(subject)}", Tone.WARN), TextRun(f": {safe(reason)}"), since)
 
 
 def missing_value_text(snapshot: ClusterSnapshot, what: str, where: str | None = None) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.live.state_publisher import ClusterState
-from ktui.adapters.problems.model import TRANSACTION_KINDS, ProblemKind
+from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.commands import key_text
 from ktui.tui.actions.screen import Screen
 from ktui.tui.text.formats import counted
@@ -20,23 +20,20 @@ def screen_menu_lines(
     screens: Iterable[Screen], cluster: ClusterState, keymap: Mapping[str, str], width: int
 ) -> tuple[Line, ...]:
     """List each screen's key and command in columns, with a note on those that need attention."""
-    notes = _notes(cluster)
     ordered = sorted(screens, key=lambda screen: screen.argument.is_required)
-    entries = [_entry(screen, keymap, notes.get(screen.name, "")) for screen in ordered]
+    entries = [_entry(screen, keymap, _note(screen, cluster)) for screen in ordered]
     heading = (TextRun(" Screens", Tone.TITLE), TextRun("  type a name, or any other command", Tone.MUTED))
     return (heading, *_in_columns(entries, width))
 
 
-def _notes(cluster: ClusterState) -> Mapping[str, str]:
-    """Return notes for the screens that have no tab to show a badge on."""
-    problems = cluster.problems
-    transactions = len(problems.of(*TRANSACTION_KINDS, ProblemKind.OPEN_TRANSACTION))
-    kinds = {problem.kind for problem in problems.problems}
-    return {
-        "transactions": counted(transactions, "problem") if transactions else "",
-        "upgrade": "not finalized" if ProblemKind.UPGRADE_NOT_FINALIZED in kinds else "",
-        "moves": "stuck" if ProblemKind.MOVE_STUCK in kinds else "",
-    }
+def _note(screen: Screen, cluster: ClusterState) -> str:
+    """Say what needs attention on a screen that has no tab to show a badge on."""
+    if screen.key.isdigit():
+        return ""
+    if count := len(cluster.problems.of(*screen.problems)):
+        return counted(count, "problem")
+    kinds = {problem.kind for problem in cluster.problems.problems}.intersection(screen.problems)
+    return "not finalized" if ProblemKind.UPGRADE_NOT_FINALIZED in kinds else ""
 
 
 def _entry(screen: Screen, keymap: Mapping[str, str], note: str) -> Line:

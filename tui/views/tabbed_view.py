@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from typing import Final
 
 from textual import on
 from textual.widget import Widget
@@ -19,6 +20,8 @@ from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL
 from ktui.widgets.text.cells import Line, TextRun, Tone
+
+TAB_STEPS: Final = {"next-tab": 1, "previous-tab": -1}
 
 
 @method_aliases(begin="set_subject")
@@ -95,11 +98,14 @@ class TabbedView(TableScreen):
         self.update_view()
         self.focus_content()
 
+    def all_commands(self) -> frozenset[str]:
+        return super().all_commands() | {"previous-tab"}
+
     def run_command(self, name: str) -> None:
-        """Handle `next-tab` by cycling to the next tab."""
-        if name == "next-tab":
+        """Handle `next-tab` and `previous-tab` by cycling through the tabs."""
+        if name in TAB_STEPS:
             tabs = list(self.tables)
-            self.go_to_tab(tabs[(tabs.index(self.tab) + 1) % len(tabs)])
+            self.go_to_tab(tabs[(tabs.index(self.tab) + TAB_STEPS[name]) % len(tabs)])
 
     def export_table(self, name: str, file_format: str) -> bool:
         """Start writing the active tab to a file that is named after the resource and the tab."""

@@ -129,7 +129,9 @@ class View(Vertical):
         """
         self.show_title()
         self.show_faults()
-        offers = self.all_commands(), self.priority_keys(), self.state.snapshot.authentication_fault is None
+        snapshot = self.state.snapshot
+        can_elect = snapshot.authentication_fault is None and not snapshot.is_metadata_frozen
+        offers = self.all_commands(), self.priority_keys(), can_elect
         if offers != self._last_commands:
             self._last_commands = offers
             self.post_message(OffersChanged())

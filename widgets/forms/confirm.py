@@ -25,6 +25,13 @@ MAX_STATUS_LINES = 6
 _READ_FIRST = "Nothing has changed yet. Review the plan, then press enter again."
 
 
+def _prompt_lines(prompt: str, expected: str, wanted: str) -> tuple[Line, ...]:
+    """Highlight the expected text within a prompt that spells it out, or else below the prompt."""
+    before, found, after = prompt.partition(expected) if wanted == expected else ("", "", "")
+    highlighted = TextRun(expected, Tone.MARK)
+    return (line(before, highlighted, after),) if found else (line(prompt), line(highlighted))
+
+
 @method_aliases(confirmed="handle_confirmation", make_way="close_for_typeahead")
 class ConfirmName(Dialog[bool]):
     """A dialog that confirms an action only after the user types the full name.
@@ -83,7 +90,7 @@ class ConfirmName(Dialog[bool]):
         self._was_confirmed = False
         self.is_refused = False
         self._body = LinesPanel(body, wrap=True, focusable=True, id="body")
-        self._prompt = LinesPanel((line(prompt), line(TextRun(expected, Tone.MARK))), wrap=True, id="prompt")
+        self._prompt = LinesPanel(_prompt_lines(prompt, expected, wanted), wrap=True, id="prompt")
         self._typed_name = LineInput(id="name")
         self._entry = Horizontal(Note(line(TextRun("> ", Tone.KEY))), self._typed_name, id="entry")
         self._status = LinesPanel(wrap=True, id="status")

@@ -27,6 +27,7 @@ from ktui.widgets.forms.inputs import Choice
 from ktui.widgets.forms.line_input import LineInput, printable
 from ktui.widgets.forms.push_button import PushButton
 from ktui.widgets.forms.sections import AdvancedToggle, SectionHeading
+from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
@@ -102,6 +103,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._sentence = LinesPanel(wrap=True, id="sentence")
         self._send = PushButton(f"{action} ctrl+s", id="send")
         self._cancel = PushButton("Cancel esc", id="cancel")
+        self._enter_hint = Note(id="enter-hint")
         self._sending = False
         self._focused_before_submit: Widget | None = None
         """The widget that had focus when the form was submitted."""
@@ -130,7 +132,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._fields = VerticalScroll(*self._rows_with_headings(), id="fields", can_focus=False)
         self.set_class(any(spec.section for spec in self._specs), "sectioned")
         self._choose_spacing()
-        buttons = Horizontal(self._send, self._cancel, id="buttons")
+        buttons = Horizontal(self._send, self._cancel, self._enter_hint, id="buttons")
         yield self.make_box(self._title, self._intro, self._fields, self._preview, self._sentence, buttons)
 
     def _rows_with_headings(self) -> Iterator[Widget]:
@@ -348,13 +350,26 @@ class FormScreen(Dialog[dict[str, str] | None]):
             field.focus()
             self.call_after_refresh(field.scroll_visible, animate=False)
 
+    def _next_row(self, current: FieldRow) -> FieldRow | None:
+        """Return the field that enter moves to, or None if enter submits the form."""
+        # Users expect enter after a password to log in. Later fields are prefilled, or requested when needed.
+        if current.spec.kind is FieldKind.SECRET:
+            return None
+        return next((row for row in self._rows[self._rows.index(current) + 1 :] if row.display), None)
+
+    def on_descendant_focus(self) -> None:
+        """Say so where enter moves to the next field, because in other fields it submits."""
+        row = next((row for row in self._rows if row.field is self.focused), None)
+        moves = row is not None and isinstance(row.field, LineInput) and self._next_row(row) is not None
+        self._enter_hint.show(
+            line(TextRun("enter", Tone.KEY), TextRun(" next field", Tone.MUTED)) if moves else ()
+        )
+
     @on(FieldRow.Entered)
     def _handle_field_entered(self, event: FieldRow.Entered) -> None:
         """Focus the next field on enter, or submit from the last field or a password field."""
         event.stop()
-        below = next((row for row in self._rows[self._rows.index(event.row) + 1 :] if row.display), None)
-        # Users expect enter after a password to log in. Later fields are prefilled, or requested when needed.
-        if below is not None and event.row.spec.kind is not FieldKind.SECRET:
+        if (below := self._next_row(event.row)) is not None:
             below.field.focus()
         else:
             self.action_send()

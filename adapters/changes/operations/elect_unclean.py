@@ -285,9 +285,10 @@ def _outcome_notes(change: ElectUnclean, elected: Sequence[ElectionForecast]) ->
         assert planned is not None
         surprise = "" if actual.broker == planned.broker else f" (not {planned.broker} as planned)"
         end = "" if actual.end_offset is None else f" from offset {actual.end_offset:,}"
+        # The outcome's message already gives the loss of a single partition.
+        loss = f" Loss: {plan_text.describe_loss(result)}." if len(elected) > 1 else ""
         notes.append(
-            f"{change.topic}-{result.partition.index} continues on broker {actual.broker}{surprise}{end}. "
-            f"Loss: {plan_text.describe_loss(result)}."
+            f"{change.topic}-{result.partition.index} continues on broker {actual.broker}{surprise}{end}.{loss}"
         )
     return [*notes, *plan_text.group_warnings(change.topic, elected)]
 

@@ -193,7 +193,7 @@ def status(truth: ClusterTruth, output: str) -> Iterator[str]:
 
 def first_step(screen: str) -> str:
     """Return the first step of the Next line, or an empty string if there is none."""
-    found = re.search(r"Next:? +(.*?)(, then|, or|\.| \(| first|  |$)", screen, re.MULTILINE)
+    found = re.search(r"Next:? +(?:1\. )?(.*?)(, then|, or|\.| \(| first|  |$)", screen, re.MULTILINE)
     return found[1] if found else ""
 
 

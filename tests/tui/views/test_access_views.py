@@ -100,9 +100,9 @@ async def test_old_rules_say_since_when_they_are_not_read(rules: Answering, wher
         await ui.until(lambda: "User:alice" in ui.text)
         rules(AuthorizationError(31, "X", "needs Describe on Cluster"))
         await ui.pass_time(10)
-        await ui.until(lambda: "▲ ACLs, cluster: needs Describe on Cluster" in ui.text)
+        await ui.until(lambda: "▲ ACLs: needs Describe on Cluster" in ui.text)
         await ui.pass_time(60)
-        assert "for 1m" in ui.line_with("needs Describe")
+        assert "(1m)" in ui.line_with("needs Describe")
         assert "User:alice" in ui.text
 
 

@@ -300,7 +300,7 @@ async def test_what_could_not_be_read_is_said_where_rows_stay() -> None:
     fault = ReadFailure("log dirs", "broker 3", "did not answer in 2 s", NOW - 5)
     async with console(replace(small(), faults=(fault,))) as ui:
         await ui.press("3")
-        assert ui.line_with("log dirs").startswith("▲ log dirs, broker 3: did not answer in 2 s  for 5s")
+        assert ui.line_with("log dirs").startswith("▲ log dirs, broker 3: did not answer in 2 s (5s)")
         assert "payments" in ui.text
         await ui.give(small())
         assert "log dirs" not in ui.text

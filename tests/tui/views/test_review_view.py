@@ -94,7 +94,7 @@ async def test_the_findings_come_with_totals_evidence_and_a_fix() -> None:
         assert "4 topics reviewed, 3 findings, up to 11 GiB to free  1 unknown" in ui.text
         assert "ktui topic delete payments" in ui.line_with("Command")
         assert "are not visible" in ui.line_with("Caveat")
-        assert ui.line_with("invoices").split()[:3] == ["invoices", "?", "unknown"]
+        assert ui.line_with("invoices").split()[:3] == ["invoices", "?", "unknown:"]
 
 
 async def test_progress_is_shown_until_the_review_ends(reviewer: Reviewer) -> None:

@@ -101,3 +101,13 @@ async def test_without_its_key_the_problem_names_the_command(tmp_path: Path) -> 
         await ui.press("H")
         await ui.until(lambda: "Affects" in ui.text)
         assert "Next: :abort-transaction" in ui.text
+
+
+async def test_a_transaction_on_two_partitions_counts_once(tmp_path: Path) -> None:
+    async with scanned(tmp_path) as (ui, _):
+        await ui.command("transactions")
+        await ui.until(lambda: "1 live" in ui.text)
+        scan = ui.app.state.picture.transactions
+        live = scan.transactions[-1]
+        ui.feed.give(transactions=replace(scan, transactions=(live, replace(live, partition=0))))
+        await ui.until(lambda: "1 live  on 2 partitions" in ui.text)

@@ -6,9 +6,11 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, replace
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.changes.operations.finalize_upgrade import FinalizeUpgrade
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.upgrades.facts import UpgradeFacts
@@ -106,3 +108,21 @@ async def test_only_the_first_steps_manual_checks_qualify_it(check: Check) -> No
     check.facts = facts(node(1, level=None), reads_zookeeper=True)
     async with opened("upgrade") as ui:
         assert "Ready for step 1, subject to 1 manual check." in ui.text
+
+
+@pytest.mark.usefixtures("check")
+async def test_enter_shows_the_whole_text_of_a_finding() -> None:
+    async with opened("upgrade") as ui:
+        await ui.press("end", "enter")
+        await ui.until(lambda: ui.app.has_dialog and "Fix: ktui config set" in ui.text)
+
+
+async def test_enter_plans_to_finalize_the_target(check: Check, monkeypatch: pytest.MonkeyPatch) -> None:
+    plan = AsyncMock(side_effect=NoResponseError("no controller responds"))
+    monkeypatch.setattr(CLUSTER, "operator", SimpleNamespace(plan=plan), raising=False)
+    check.facts = facts(node(1, "4.4", level=25), node(101, "4.4", level=25))
+    async with opened("upgrade 4.2") as ui:
+        await ui.press("enter")
+        await ui.until(lambda: "no controller responds" in ui.text)
+        plan.assert_awaited_once_with(FinalizeUpgrade("4.2"))
+        assert "Cluster local" in ui.text

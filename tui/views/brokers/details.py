@@ -72,6 +72,8 @@ class BrokerDetails:
             (yield from self._outage_impact_lines(state, width)) if broker.state is not BrokerState.UP else ()
         )
         header = (heading(title, width), *impact)
+        if len(header) >= height:  # A scrollbar would cut off the end of every line.
+            return header[:height]
         if not is_unhealthy and broker.state is BrokerState.UP:
             replica_sizes = snapshot.sizes.replicas.get(self.broker, {})
             if largest := (yield from self._largest_topic_lines(replica_sizes, width, height - len(header))):
@@ -83,7 +85,7 @@ class BrokerDetails:
         return (
             *header,
             *partition_lines(partitions, states, width, height - len(header), total, is_cut=is_truncated),
-        )
+        )[:height]
 
     def _largest_topic_lines(
         self, replica_sizes: Mapping[str, Mapping[int, int]], width: int, height: int

@@ -58,7 +58,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
         ColumnSpec("leaders", "LEADERS", leaders_bar_width(spark_width) + 7, Align.RIGHT),
         ColumnSpec("replicas", "REPLICAS", 8, Align.RIGHT, rank=3),
         ColumnSpec("out", "OUT OF SYNC", 11, Align.RIGHT),
-        ColumnSpec("skew", "SKEW", 6, Align.RIGHT, rank=6, unit="ratio"),
+        ColumnSpec("skew", "LEADER SKEW", 11, Align.RIGHT, rank=6, label="skew", unit="ratio"),
         ColumnSpec("size", "SIZE", 5, Align.RIGHT, rank=1, unit="bytes"),
         ColumnSpec(
             "disk",

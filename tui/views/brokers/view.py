@@ -44,7 +44,7 @@ class BrokersView(DetailedTableView):
             ("RESPONSE", "median time of a small request; no disk or replication"),
             ("LEADERS", "partitions that the broker leads; REPLICAS: all it hosts"),
             ("OUT OF SYNC", "replicas on this broker that are not in the ISR"),
-            ("SKEW", "how far the broker's leader count is from the average"),
+            ("LEADER SKEW", "how far the broker's leader count is from the average"),
             ("SIZE", "total size of the broker's replicas"),
             ("DISK FREE", "disk usage and free space of the log directories"),
             ("missing", "has replicas or was seen earlier, but is not responding"),

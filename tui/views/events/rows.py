@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
@@ -36,8 +37,9 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone
 
 COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),
-    ColumnSpec("what", "EVENT", 20, grow=True),
-    ColumnSpec("then", "", 34, grow=True, min_width=16, label="detail"),
+    ColumnSpec("what", "EVENT", 110, grow=True, min_width=20),
+    # EVENT shows the detail too. It is a column of its own only in exports and for sorting.
+    ColumnSpec("then", "", 16, rank=1, leaves=sys.maxsize, label="detail"),
     ColumnSpec("outcome", "", 12, Align.RIGHT),
 )
 CLOSED, OPEN = "▸", "▾"
@@ -153,13 +155,13 @@ class EventRows:
             entry = group.entry(0)
             first, rest = split_event_text(entry)
             return Row(
-                group.id, (time, TextRun(first, tone), TextRun(rest, tone), self._outcome_cell(group, tone))
+                group.id, (time, *_text_cells(first, rest, tone, tone), self._outcome_cell(group, tone))
             )
         symbol = OPEN if group.id in self.chosen.opened else CLOSED
         headline, rest = event_group_title(group), describe_consequences(group)
         if not rest and group.head is not None and not entry_subject(group.head):
             headline, rest = split_event_text(group.head)
-        cells = (time, TextRun(headline, tone), TextRun(rest), self._outcome_cell(group, tone))
+        cells = (time, *_text_cells(headline, rest, tone, Tone.NORMAL), self._outcome_cell(group, tone))
         return Row(group.id, cells, sign=TextRun(symbol, Tone.MUTED))
 
     def _outcome_cell(self, group: EventGroup, tone: Tone) -> TextRun:
@@ -172,14 +174,18 @@ class EventRows:
         time = self._time_cell(entry.at, is_observed=entry.is_observed)
         tone = entry_tone(entry.kind) if entry.kind in UNCLEAN else Tone.NORMAL
         first, rest = split_event_text(entry)
-        return Row(
-            (group.id, entry_index), (time, TextRun(f"  {first}", tone), TextRun(rest, tone), TextRun(""))
-        )
+        return Row((group.id, entry_index), (time, *_text_cells(f"  {first}", rest, tone, tone), TextRun("")))
 
     def _time_cell(self, at: float, *, is_observed: bool) -> TextRun:
         """Return a time cell, marked as approximate if the event was detected by polling."""
         mark = OBSERVED if is_observed else " "
         return time_cell(mark + self._time_format.times.exact(at, self._time_format.now), at)
+
+
+def _text_cells(subject: str, detail: str, tone: Tone, detail_tone: Tone) -> tuple[Line, TextRun]:
+    """Return the cell with an event's whole text, and the cell with only its detail."""
+    rest = TextRun(detail and f"  {detail}", detail_tone)
+    return (TextRun(subject, tone, value=subject.strip()), rest), TextRun(detail, detail_tone)
 
 
 def split_event_text(entry: TimelineEntry) -> tuple[str, str]:

@@ -42,6 +42,7 @@ class EventsView(DetailedTableView):
             ("≈", "detected by polling, so the event may have been earlier"),
             ("ongoing", "not resolved yet; resolved events show their duration"),
             ("dropped", "the oldest events, discarded to limit memory use"),
+            (":earlier", "replays what ktui watch --record DIR has recorded"),
         ),
         (
             ("open", "expand a group, or open the event's subject"),
@@ -59,6 +60,7 @@ class EventsView(DetailedTableView):
         self._expanded: set[int] = set()
         self._broker: int | None = None
         self._search = events.EventGroupFilter(NameFilter())
+        self._is_recorded = False
         self._hint_panel = LinesPanel(wrap=True, classes="footnote")
 
     def content(self) -> Sequence[Widget]:
@@ -70,14 +72,16 @@ class EventsView(DetailedTableView):
         if broker != self._broker:
             self._broker = broker
             self._search = events.EventGroupFilter(self.name_filter, broker)
-        self._hint_panel.display = self.state.player is None
-        if self._hint_panel.display:
-            self._hint_panel.show(
-                earlier_events_hint(
-                    self.state.snapshot.mode, is_recorded=is_recorded(self.state.settings.name)
-                )
-            )
+        self._is_recorded = self.state.player is None and is_recorded(self.state.settings.name)
         super().show_location(place)
+
+    def show_model(self, model: RowModel) -> None:
+        """Display the rows. The way to earlier events is shown only if they were recorded or the list is empty."""
+        super().show_model(model)
+        is_shown = self.state.player is None and (self._is_recorded or not model.count)
+        if self._hint_panel.display != is_shown:
+            self._hint_panel.display = is_shown
+        self._hint_panel.show(earlier_events_hint(self.state.snapshot.mode, is_recorded=self._is_recorded))
 
     def set_filter(self, text: str) -> None:
         self._search = events.EventGroupFilter(NameFilter(text), self._broker)

@@ -136,7 +136,11 @@ def help_lines(
 def _reference_lines(offered: Collection[str], keymap: Mapping[str, str], is_replay: bool) -> Iterator[Line]:
     """Yield all commands by category, followed by the record filter syntax and the symbol legend."""
     for group in HelpGroup:
-        commands = [c for c in COMMANDS if c.group is group and c.in_replay in (None, is_replay)]
+        commands = [
+            c
+            for c in COMMANDS
+            if c.group is group and (c.in_replay in (None, is_replay) or c.name in offered)
+        ]
         if not commands or (is_replay and group is HelpGroup.CHANGING):
             continue
         yield (TextRun(group.value, Tone.TITLE),)

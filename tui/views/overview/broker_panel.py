@@ -1,4 +1,4 @@
-"""The Brokers panel of the overview: leader counts, disk usage, controllers and Kafka versions."""
+"""The Brokers panel of the overview: one line per broker, then the controllers and Kafka versions."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from ktui.adapters.cluster.model import (
     broker_location,
 )
 from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, voter_health
+from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import shared_scale_max, sparkline_samples
 from ktui.tui.text.formats import UNKNOWN, number, rate
@@ -25,20 +26,32 @@ from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.sources import POLLING_FALLBACK_LABEL, describe_metadata_source
 from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
-from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, broker_address, is_controller, total_disk_space
+from ktui.tui.views.brokers.rows import LOG_DIRECTORIES, is_controller, total_disk_space
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
-from ktui.widgets.charts.share_bar import share_bar
 from ktui.widgets.charts.sparklines import render_sparkline
 from ktui.widgets.panels.panel import Panel, PanelRow
-from ktui.widgets.text.cells import Align, Line, TextRun, Tone
-from ktui.widgets.text.fitting import cell_width, fit
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width, fit, fit_line, text_width
 
-_NUMBER_WIDTH: Final = 8
+_NUMBER_WIDTH: Final = 7
 _DISK_WIDTH: Final = 6
-_RACK_WIDTH: Final = 6
+_MAX_RACK_WIDTH: Final = 12
+_STATE_WIDTH: Final = len("up, controller ◆")
+_MIN_SPARK_WIDTH: Final = 4
+_MAX_SPARK_WIDTH: Final = 12
 _NEARLY_FULL: Final = 0.85
 BROKERS: Final = Location(ScreenName.BROKERS)
 QUORUM: Final = Location(ScreenName.QUORUM)
+
+
+@frozen
+class _Widths:
+    """The widths of the columns that vary. All but `state` include a gap, and 0 omits a column."""
+
+    id: int
+    rack: int
+    state: int
+    spark: int
 
 
 def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
@@ -54,88 +67,84 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     brokers = snapshot.brokers
     if len(brokers) > rows:
         brokers = tuple(sorted(brokers, key=lambda broker: broker_health(snapshot, broker).is_up))[: rows - 1]
-    max_leaders = max((share.leaders for share in snapshot.shares.values()), default=0)
+    widths = _column_widths(brokers, width)
+    top = shared_scale_max(facts.rates, (broker.id for broker in brokers), max(0, widths.spark - 1))
     spare = rows - max(1, len(brokers)) - len(cluster_rows) - 1
-    shown = [] if brokers else [PanelRow((TextRun("no brokers yet", Tone.MUTED),))]
-    for broker in brokers:
-        shown.append(
-            PanelRow(_broker_line(facts, broker, max_leaders, width), RowLink(_broker_location(broker)))
-        )
-        if spare >= len(brokers):
-            shown.append(PanelRow(_traffic_line(facts, broker, width)))
-        if spare >= 2 * len(brokers):
-            shown.append(PanelRow())
+    shown = [
+        PanelRow(_broker_line(facts, broker, widths, top, width), RowLink(_broker_location(broker)))
+        for broker in brokers
+    ] or [PanelRow((TextRun("no brokers yet", Tone.MUTED),))]
     omitted = len(snapshot.brokers) - len(brokers)
     if omitted:
         shown.append(PanelRow((TextRun(f"and {omitted:,} more", Tone.MUTED),), RowLink(BROKERS)))
     if spare >= 0:
-        shown += [PanelRow()] if shown[-1].line else []
-        shown += cluster_rows
+        shown += [PanelRow(), *cluster_rows]
     else:
         shown += cluster_rows[: max(0, rows - len(shown))]
     has_controller = any(row in shown for row in cluster_rows[:1])
     title = (TextRun("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
-    bar = _bar_width(width, _id_width(snapshot))
-    notes = (TextRun(f"{'leaders':>{_NUMBER_WIDTH}}{'disk':>{_DISK_WIDTH + bar // 2 + 2}}", Tone.MUTED),)
-    return Panel(title, notes, tuple(shown))
+    headings = f"leaders{'msg/s':>{_NUMBER_WIDTH}}{'disk':>{widths.spark + _DISK_WIDTH}}"
+    return Panel(title, (TextRun(headings, Tone.MUTED),), tuple(shown))
 
 
 def _broker_location(broker: Broker) -> Location:
     return Location(ScreenName.BROKER, broker.id)
 
 
-def _id_width(snapshot: ClusterSnapshot) -> int:
-    """Return the width of the broker ID column, including a trailing space."""
-    return max(4, 1 + max((len(str(broker.id)) for broker in snapshot.brokers), default=0))
+def _column_widths(brokers: Sequence[Broker], width: int) -> _Widths:
+    """Share the width among the columns. In a narrow box, the sparkline displaces the words of a healthy state."""
+    id_width = 1 + max((len(str(broker.id)) for broker in brokers), default=1)
+    free = max(0, width - len("● ") - id_width - 2 * _NUMBER_WIDTH - _DISK_WIDTH)
+    longest_rack = max((text_width(safe(broker.rack or "")) for broker in brokers), default=0)
+    rack = min(longest_rack + 2, _MAX_RACK_WIDTH, free // 2) if longest_rack else 0
+    free -= rack
+    state = _STATE_WIDTH if free >= _STATE_WIDTH + _MIN_SPARK_WIDTH else 1
+    spark = min(_MAX_SPARK_WIDTH, free - state) if free - state >= _MIN_SPARK_WIDTH else 0
+    return _Widths(id_width, rack, free - spark, spark)
 
 
-def _bar_width(width: int, id_width: int) -> int:
-    """Return the width of the leader count bar. The disk usage bar is half as wide."""
-    return max(0, (width - 2 - id_width - _RACK_WIDTH - _NUMBER_WIDTH - _DISK_WIDTH - 3) * 2 // 3)
-
-
-def _broker_line(facts: OverviewFacts, broker: Broker, max_leaders: int, width: int) -> Line:
-    """Format a broker's state, leader count and disk usage, such as `● 1 r1  ━━━━━━━──── 70  ━━━━── 70%`."""
+def _broker_line(
+    facts: OverviewFacts, broker: Broker, widths: _Widths, top: float | None, width: int
+) -> Line:
+    """Format a broker, such as `● 1 r1  up   11   749 ▂▂▃▇   69%`. `top` is the scale that all sparklines share."""
     snapshot = facts.snapshot
     share = snapshot.shares.get(broker.id, BrokerShare())
     health = broker_health(snapshot, broker)
-    symbol = TextRun(f"{node_symbol(health).text} ", _symbol_tone(snapshot, broker))
     name = (
-        symbol,
-        TextRun(f"{broker.id:<{_id_width(snapshot)}}", Tone.TITLE),
-        TextRun(fit(safe(broker.rack or ""), _RACK_WIDTH - 1) + " ", Tone.MUTED),
+        TextRun(f"{node_symbol(health).text} ", _symbol_tone(snapshot, broker)),
+        TextRun(f"{broker.id:<{widths.id}}", Tone.TITLE),
+        TextRun(fit(safe(broker.rack or ""), widths.rack - 1) + " " if widths.rack else "", Tone.MUTED),
     )
-    if broker.state is not BrokerState.UP:
-        out_of_sync = f"   {share.replicas - share.in_sync:,} out of sync" if snapshot.knows_topics else ""
-        status = (
-            node_label(health, facts.now),
-            TextRun(out_of_sync, Tone.WARN),
-        )
-        fits = cell_width((*name, *status)) <= width
-        return (*name, *status) if fits else (*name[:-1], *status)
-    if not health.is_up:
-        return (*name, node_label(health, facts.now))
-    bar = _bar_width(width, _id_width(facts.snapshot))
+    state = (
+        _healthy_state(snapshot, broker, widths.state) if health.is_up else (node_label(health, facts.now),)
+    )
+    if broker.state is not BrokerState.UP and snapshot.knows_topics:
+        state = (*state, TextRun(f"   {share.replicas - share.in_sync:,} out of sync", Tone.WARN))
+    if broker.state is not BrokerState.UP or cell_width(state) > widths.state:
+        return (*name, *state) if cell_width((*name, *state)) <= width else (*name[:-1], *state)
     leaders = number(share.leaders) if snapshot.knows_topics else UNKNOWN
+    per_s, cells = rate(facts.rates.with_lower_bounds.per_s(broker.id)), widths.spark - 1
+    spark = (
+        render_sparkline(sparkline_samples(facts.rates, broker.id, cells), cells, top=top)
+        if cells > 0
+        else ""
+    )
     return (
         *name,
-        *share_bar(share.leaders / max_leaders if max_leaders else 0.0, bar),
-        TextRun(f"{leaders:>{_NUMBER_WIDTH - 1}}   "),
-        *_disk_usage_bar(snapshot, broker, bar // 2),
+        *fit_line(state, widths.state),
+        TextRun(f"{leaders:>{_NUMBER_WIDTH}}{per_s:>{_NUMBER_WIDTH}}"),
+        TextRun(f"{spark:>{widths.spark}}", Tone.PAST),
+        _disk_usage(snapshot, broker),
     )
 
 
-def _traffic_line(facts: OverviewFacts, broker: Broker, width: int) -> Line:
-    """Format a broker's address and message rate, such as `127.0.0.1:9092   12   ▂▃▅▆ msg/s`."""
-    bar = _bar_width(width, _id_width(facts.snapshot))
-    start = TextRun(f"{' ' * 6}{fit(broker_address(broker), _RACK_WIDTH + bar)}", Tone.MUTED)
-    if broker.state is not BrokerState.UP:
-        return (start,)
-    top = shared_scale_max(facts.rates, (other.id for other in facts.snapshot.brokers), bar // 2)
-    sparkline = render_sparkline(sparkline_samples(facts.rates, broker.id, bar // 2), bar // 2, top=top)
-    # The unit stays beside the number, which is under the heading "leaders".
-    per_s = f"{rate(facts.rates.with_lower_bounds.per_s(broker.id)):>{_NUMBER_WIDTH - 1}} msg/s "
-    return (start, TextRun(per_s, Tone.MUTED), TextRun(sparkline, Tone.PAST))
+def _healthy_state(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Line:
+    """Format the state of a broker that is up, or only the controller's symbol if the words do not fit."""
+    is_active = is_controller(snapshot, broker.id)
+    symbol = TextRun(CONTROLLER_SYMBOL if is_active else "", Tone.ACCENT)
+    if width < _STATE_WIDTH:
+        return (symbol,)
+    return (TextRun("up, controller " if is_active else "up", Tone.MUTED), symbol)
 
 
 def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:
@@ -145,15 +154,14 @@ def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:
     return Tone.ACCENT if is_controller(snapshot, broker.id) else Tone.GOOD
 
 
-def _disk_usage_bar(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Line:
-    """Format a broker's disk usage as a bar and a percentage, or as a placeholder if it is unknown."""
+def _disk_usage(snapshot: ClusterSnapshot, broker: Broker) -> TextRun:
+    """Format a broker's disk usage as a percentage, or as a placeholder if it is unknown."""
     disk = total_disk_space(snapshot.sizes.directories.get(broker.id))
     if disk is None or not disk.total:
         mark = missing_value_text(snapshot, LOG_DIRECTORIES, broker_location(broker.id))
-        return (TextRun(fit(mark, width + _DISK_WIDTH, Align.RIGHT), Tone.MUTED),)
-    used = 1 - disk.usable / disk.total
-    tone = Tone.GOOD if used < _NEARLY_FULL else Tone.WARN
-    return (*share_bar(used, width, tone), TextRun(f"{disk.used_percent:>{_DISK_WIDTH}}"))
+        return TextRun(f"{mark:>{_DISK_WIDTH}}", Tone.MUTED)
+    is_nearly_full = 1 - disk.usable / disk.total >= _NEARLY_FULL
+    return TextRun(f"{disk.used_percent:>{_DISK_WIDTH}}", Tone.WARN if is_nearly_full else Tone.NORMAL)
 
 
 def _controller_lines(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:
@@ -172,7 +180,8 @@ def _controller_lines(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:
     if lagging:
         yield (TextRun("; ".join(_describe_voter(snapshot, voter) for voter in lagging), Tone.WARN),)
     majority = majority_status(quorum)
-    yield (TextRun(majority.text, Tone.MUTED if majority.tone is Tone.NORMAL else majority.tone),)
+    is_complete = majority.tone is Tone.NORMAL
+    yield (TextRun(f"quorum {len(voters)}/{len(voters)}", Tone.MUTED) if is_complete else majority,)
 
 
 def _controller_summary(snapshot: ClusterSnapshot) -> Line:
@@ -243,4 +252,4 @@ def _cluster_info_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterat
 
 def preferred_broker_rows(brokers: Sequence[Broker]) -> int:
     """Return the number of rows that the Brokers panel needs to show every detail."""
-    return 3 * len(brokers) + 6
+    return len(brokers) + 7

@@ -164,8 +164,8 @@ def _lagging_group_line(detail: GroupDetail, listed: tuple[str, ...], width: int
         status, tone = "records lost", Tone.BAD
     if detail.status is LagStatus.WARNING and detail.trend and detail.trend > 0:
         status += f", +{rate(detail.trend)}/s"
-    lag, time_lag = number(detail.lag), fit(time_lag_cell(detail).text, _TIME_LAG_WIDTH, Align.RIGHT)
-    available = width - _TIME_LAG_WIDTH
+    lag, time_lag = number(detail.lag), f" {time_lag_cell(detail).text:>{_TIME_LAG_WIDTH}}"
+    available = width - len(time_lag)
     name_width = max(_MIN_NAME_WIDTH, available - _STATUS_WIDTH - _LAG_WIDTH - 1)
     remaining = available - name_width - 1
     status_width = min(_STATUS_WIDTH, remaining - len(lag) - 1)

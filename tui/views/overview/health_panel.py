@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import Broker
 from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.loss_lines import loss_line
 from ktui.tui.lists.impact import ImpactLevel
 from ktui.tui.problems.all_clear import no_problems_message
-from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
-from ktui.tui.problems.lines import impact_lines, next_step_line, problem_summary_lines
+from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, problem_title
+from ktui.tui.problems.lines import (
+    impact_lines,
+    next_step_line,
+    problem_summary_lines,
+    recovery_list_line,
+    short_effect,
+)
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.problems.verdict import headline
 from ktui.tui.text.formats import age, counted
@@ -21,9 +28,11 @@ from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink
 from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import text_width
 
 MAX_OTHER_PROBLEMS: Final = 4
 """The maximum number of lines for problems other than the worst."""
+_MAX_NODE_ROWS: Final = 2
 PROBLEMS: Final = Location(ScreenName.PROBLEMS)
 _TITLE_MARGIN: Final = 28
 """The number of cells reserved next to the title for the problem's duration and the border."""
@@ -47,18 +56,44 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
     )
     if broker is not None:
         title = (*title, TextRun(f"  {address_and_rack(broker)}".rstrip(), Tone.MUTED))
-    rows = (
-        *_impact_rows(facts, worst, width),
-        PanelRow(next_step_line(worst, facts.snapshot, facts.hint, width, facts.problems.problems)),
-        *_other_problem_rows(facts, width),
-    )
+    rows, listed = _essential_rows(facts, worst, width)
+    others = [problem for problem in facts.problems.counted_problems[1:] if problem not in listed]
+    rows += tuple(_other_problem_rows(facts, others, width))
     return Panel(title, _duration_note(facts, worst), rows, RowLink(problem_location(worst), "all"), tone)
 
 
 def essential_row_count(facts: OverviewFacts, width: int) -> int:
     """Return the number of the panel's rows up to and including the next step, which must never be cut off."""
     worst = facts.problems.worst
-    return 0 if worst is None else len(list(_impact_rows(facts, worst, width))) + 1
+    return 0 if worst is None else len(_essential_rows(facts, worst, width)[0])
+
+
+def _essential_rows(
+    facts: OverviewFacts, worst: Problem, width: int
+) -> tuple[tuple[PanelRow, ...], Sequence[Problem]]:
+    """Return the rows up to the next step, and the problems besides the worst that they show.
+
+    If several nodes are down, one recovery list follows them all, instead of advice beside each.
+    """
+    problems, impact = facts.problems.problems, tuple(_impact_rows(facts, worst, width))
+    recovery = recovery_list_line(problems, facts.snapshot, facts.hint, width)
+    if not recovery:
+        return (*impact, PanelRow(next_step_line(worst, facts.snapshot, facts.hint, width, problems))), ()
+    fixed = {problem.key for step in recovery_steps(problems) for problem in step}
+    nodes = [problem for problem in facts.problems.counted_problems[1:] if problem.key in fixed][
+        :_MAX_NODE_ROWS
+    ]
+    return (*impact, *(_node_row(node, width) for node in nodes), PanelRow(recovery)), nodes
+
+
+def _node_row(problem: Problem, width: int) -> PanelRow:
+    """Return the row of a node that is down, with as much of its impact as fits."""
+    title = f"{SEVERITY_SIGN[problem.severity]} {problem_title(problem)}   "
+    effect = TextRun(short_effect(problem.effect, width - text_width(title)))
+    return PanelRow(
+        (TextRun(title, SEVERITY_TONE[problem.severity]), effect),
+        RowLink(problem_location(problem), problem.key),
+    )
 
 
 def _is_broker_down(problem: Problem) -> bool:
@@ -97,9 +132,8 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
             yield PanelRow(loss_line(facts.damage, level, width), RowLink(PROBLEMS, level))
 
 
-def _other_problem_rows(facts: OverviewFacts, width: int) -> Iterator[PanelRow]:
+def _other_problem_rows(facts: OverviewFacts, others: Sequence[Problem], width: int) -> Iterator[PanelRow]:
     """Yield a row for each of the next worst problems, and one that counts those that do not fit."""
-    others = facts.problems.counted_problems[1:]
     shown = others if len(others) <= MAX_OTHER_PROBLEMS else others[: MAX_OTHER_PROBLEMS - 1]
     for problem, line in zip(shown, problem_summary_lines(shown, width, facts.hint), strict=True):
         yield PanelRow(line, RowLink(problem_location(problem), problem.key))

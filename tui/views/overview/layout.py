@@ -27,6 +27,7 @@ WIDE_MIN_WIDTH: Final = 140
 MIN_BELOW_HEIGHT: Final = 5
 """The minimum height of a band's `below` panel, including its border."""
 MAX_BROKER_ROWS: Final = 30
+PREFERRED_CHART_ROWS: Final = 14
 PREFERRED_EVENT_ROWS: Final = 8
 PREFERRED_LIST_ROWS: Final = 10
 
@@ -89,7 +90,7 @@ def _wide_bands(facts: OverviewFacts, width: int) -> Iterator[PanelBand]:
     yield PanelBand(
         columns,
         5,
-        min(broker_rows, 14),
+        PREFERRED_CHART_ROWS,
         1,
         below=largest_topics_panel if facts.busiest else None,
         enough=broker_rows,

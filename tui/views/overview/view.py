@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
-from ktui.adapters.cluster.model import DiskSizes
+from ktui.adapters.cluster.model import DiskSizes, ReadFailure
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
@@ -23,6 +23,7 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.resources.partitions import offline_commands
+from ktui.tui.text.read_failures import group_by_cause, is_zookeeper_outage
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
@@ -98,6 +99,16 @@ class OverviewView(View):
 
     def show_title(self) -> None:
         """Do nothing, because each panel has its own title."""
+
+    def faults(self) -> Sequence[ReadFailure]:
+        """Return the read failures, except those of a node whose outage the panels already show."""
+        problems = self.state.problems
+        down = problems.of(ProblemKind.BROKER_MISSING, ProblemKind.BROKER_NOT_RESPONDING)
+        brokers = {problem.about.broker for problem in down} - {None}
+        groups = group_by_cause([fault for fault in super().faults() if fault.broker not in brokers])
+        if problems.of(ProblemKind.ZOOKEEPER_UNREACHABLE):
+            groups = [group for group in groups if not any(map(is_zookeeper_outage, group))]
+        return [fault for group in groups for fault in group]
 
     def focus_content(self) -> None:
         self._board.focus()
@@ -232,6 +243,7 @@ class OverviewView(View):
             {
                 "open",
                 "next-tab",
+                "previous-tab",
                 "copy",
                 "elect",
                 *schemas,
@@ -242,8 +254,8 @@ class OverviewView(View):
         ) | troubleshooting_commands(self.current_selection().resource)
 
     def run_command(self, name: str) -> None:
-        if name == "next-tab":
-            self._board.action_next_panel()
+        if name in ("next-tab", "previous-tab"):
+            self._board.action_next_panel(1 if name == "next-tab" else -1)
 
     def clipboard_text(self) -> str:
         """Return the text of the panels for the clipboard."""

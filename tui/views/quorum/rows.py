@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.model import (
     BrokerState,
@@ -41,6 +41,9 @@ from ktui.tui.text.unsupported import CONTROLLER_UNSUPPORTED
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone, line
 
+if TYPE_CHECKING:
+    from ktui.adapters.zookeeper.connection.server_status import ServerStatus
+
 COLUMNS: Final = (
     ColumnSpec("id", "ID", 5, Align.RIGHT),
     ColumnSpec("role", "ROLE", 8),
@@ -53,6 +56,11 @@ COLUMNS: Final = (
 )
 _SILENT: Final = (NodeCondition.DOWN, NodeCondition.NOT_RESPONDING)
 MISSING_SYMBOL: Final = BROKER_STATE_SYMBOLS[BrokerState.MISSING]
+_SERVER_SYMBOLS: Final = {
+    True: (BROKER_STATE_SYMBOLS[BrokerState.UP], Tone.GOOD),
+    False: (MISSING_SYMBOL, Tone.BAD),
+    None: (UNKNOWN, Tone.MUTED),
+}
 
 
 def rows(
@@ -291,10 +299,25 @@ CONTROLLER_SOURCE_LABELS: Final = {
 }
 
 
+def zookeeper_server_lines(servers: Sequence[ServerStatus]) -> Iterator[Line]:
+    """Yield a line for each ZooKeeper server with its role, or say how to list the servers."""
+    if not servers:
+        yield line("ZooKeeper   ", TextRun("to list its servers, start ktui with --zookeeper", Tone.MUTED))
+    width = max((len(str(server.address)) for server in servers), default=0)
+    for index, (address, is_serving, detail) in enumerate(servers):
+        symbol, tone = _SERVER_SYMBOLS[is_serving]
+        yield line(
+            f"{'' if index else 'ZooKeeper':<12}",
+            TextRun(symbol, tone),
+            f" {safe(str(address)):<{width}}  ",
+            TextRun(safe(detail), Tone.NORMAL if is_serving else tone),
+        )
+
+
 def no_quorum_message(snapshot: ClusterSnapshot) -> str:
     """Return a message that explains why there is no table of voters."""
     if snapshot.mode is Mode.ZOOKEEPER:
-        return "This cluster stores its metadata in ZooKeeper, so it has no controller quorum."
+        return "This cluster stores its metadata in ZooKeeper."
     if snapshot.mode is Mode.MIGRATING and snapshot.migration is not None:
         return "Brokers in ZooKeeper mode do not report the quorum. Specify a controller with --bootstrap-controller."
     if not snapshot.brokers_loaded:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import ClassVar, Final
+from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.widget import Widget
 
@@ -14,6 +14,7 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.text.labels import MODE_LABELS
 from ktui.tui.views.detailed_table import DetailPanel
 from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.quorum import rows as quorum
 from ktui.tui.views.quorum.leader_history import leader_history_lines, leader_terms
 from ktui.tui.views.table_view import TableView
@@ -22,8 +23,17 @@ from ktui.widgets.tables.big_table import HEADER_HEIGHT
 from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
+if TYPE_CHECKING:
+    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.zookeeper.connection.server_status import ServerStatus
+
+_ZOOKEEPER_PERIOD_S: Final = 5.0
 MIN_HISTORY_HEIGHT: Final = 5
 """The minimum height of the leader history: a title, a few terms and blank lines."""
+
+
+async def _read_zookeeper_servers(cluster: LiveCluster) -> Sequence[ServerStatus]:
+    return () if cluster.zookeeper is None else await cluster.zookeeper.server_statuses()
 
 
 class QuorumView(TableView):
@@ -47,6 +57,9 @@ class QuorumView(TableView):
         super().__init__(state)
         self._summary_panel = LinesPanel(wrap=True, focusable=True, classes="facts")
         self._history_panel = DetailPanel(self._show_leader_history)
+        self._zookeeper = PeriodicReader(
+            state, self, self.update_view, _read_zookeeper_servers, period_s=_ZOOKEEPER_PERIOD_S
+        )
 
     def content(self) -> Sequence[Widget]:
         return (self._summary_panel, self.table, self._history_panel)
@@ -73,7 +86,15 @@ class QuorumView(TableView):
         )
         has_table = snapshot.quorum is not None or bool(snapshot.controllers)
         is_outage_explained = snapshot.has_no_controller and snapshot.mode is Mode.KRAFT
-        if not has_table and not is_outage_explained:
+        if snapshot.mode is Mode.ZOOKEEPER and self.is_shown and self.state.player is None:
+            self._zookeeper.refresh_if_due()
+        if (
+            snapshot.mode is Mode.ZOOKEEPER
+            and self._zookeeper.value is not None
+            and not self._zookeeper.error
+        ):
+            lines = (*quorum.zookeeper_server_lines(self._zookeeper.value), (), *lines)
+        elif not has_table and not is_outage_explained:
             lines = (*lines, (), (TextRun(quorum.no_quorum_message(snapshot)),))
         self.table.display = has_table
         self._summary_panel.show(lines)

@@ -18,7 +18,7 @@ RowKey: TypeAlias = tuple[str, FindingKind]
 COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=16, holds_names=True),
     ColumnSpec("size", "AFFECTED", 9, Align.RIGHT, label="size", unit="bytes"),
-    ColumnSpec("kind", "FINDING", max(map(len, FindingKind))),
+    ColumnSpec("kind", "FINDING", max(map(len, FindingKind)), rank=1, leaves=36),
     ColumnSpec("summary", "SUMMARY", 50, grow=True, min_width=22),
 )
 _TONES: Final = {
@@ -40,11 +40,13 @@ def row_key(finding: Finding) -> RowKey:
 
 def finding_row(finding: Finding, explanation: Explanation) -> Row:
     """Build the row of a finding. A size that the fix would not free is muted."""
+    tone = _TONES.get(finding.kind, Tone.NORMAL)
+    prefix = "unknown: " if finding.kind is FindingKind.UNKNOWN else ""  # A narrow table omits the kind.
     cells = (
         text_cell(finding.topic),
         size_cell(finding.footprint.bytes, Tone.NORMAL if finding.is_reclaimable else Tone.MUTED),
-        TextRun(str(finding.kind), _TONES.get(finding.kind, Tone.NORMAL)),
-        text_cell(explanation.summary),
+        TextRun(str(finding.kind), tone),
+        TextRun(prefix + safe(explanation.summary), tone, value=explanation.summary),
     )
     return Row(row_key(finding), cells)
 

@@ -32,7 +32,7 @@ from ktui.tui.views.tail.queries import fixed_start
 from ktui.tui.views.tail.read_options import create_decoder
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.records.reading.start import TailedCluster
 
 
 class _RecordWriter:
@@ -65,7 +65,7 @@ async def export_matches(state: ConsoleState, spec: TailSpec, view: TailSnapshot
     try:
         if _lists_all_matches(view):
             return safe(await export(None))
-        return safe(await asyncio.wrap_future(state.feed.submit(export)))
+        return safe(await asyncio.wrap_future(state.records.submit(export)))
     except OSError as error:
         return safe(f"Cannot write {path}: {error.strerror or error}.")
     except AdapterError as error:
@@ -73,7 +73,7 @@ async def export_matches(state: ConsoleState, spec: TailSpec, view: TailSnapshot
 
 
 async def _export(
-    path: Path, settings: ConsoleSettings, spec: TailSpec, view: TailSnapshot, cluster: LiveCluster | None
+    path: Path, settings: ConsoleSettings, spec: TailSpec, view: TailSnapshot, cluster: TailedCluster | None
 ) -> str:
     decoder = create_decoder(settings, lambda: None, spec.formats).for_whole_records()
     file = await asyncio.to_thread(
@@ -100,7 +100,7 @@ def _lists_all_matches(view: TailSnapshot) -> bool:
 
 
 async def _write_matches(
-    writer: _RecordWriter, cluster: LiveCluster | None, spec: TailSpec, view: TailSnapshot
+    writer: _RecordWriter, cluster: TailedCluster | None, spec: TailSpec, view: TailSnapshot
 ) -> str | None:
     """Write the matches, which are read again if there is a `cluster`, and return why some may be missing."""
     listed = list(view.window)
@@ -120,7 +120,7 @@ async def _write_matches(
 
 
 async def _read_again(
-    writer: _RecordWriter, cluster: LiveCluster, spec: TailSpec, view: TailSnapshot
+    writer: _RecordWriter, cluster: TailedCluster, spec: TailSpec, view: TailSnapshot
 ) -> str | None:
     # Start offsets apply to one topic, so a search that began relative to the end is read topic by topic.
     parts = view.topics if view.topics and isinstance(spec.start, Latest | LastRecords) else (view,)

@@ -29,7 +29,7 @@ def with_format(formats: RecordFormats, part: RecordPart, name: str) -> RecordFo
 
 
 def format_labels(window: RecordWindow, decoder: Decoder) -> Line:
-    """Name the formats for the title, as in `key: windowed  value: int64`. Plain text needs no label."""
+    """Name the formats for the status line, as in `key: windowed  value: int64`. Plain text needs no label."""
     runs = []
     for part in RecordPart:
         chosen = decoder.formats.of(part)

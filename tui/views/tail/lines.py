@@ -13,7 +13,7 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
 from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
+from ktui.adapters.records.tail_snapshot import RecordWindow, StopReason, TailCounts, TailSnapshot, TailState
 from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
 from ktui.aliases import method_aliases
 from ktui.tui.lists.search_messages import describe_search_progress
@@ -463,7 +463,7 @@ def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line
     lines += [
         (TextRun(safe(partition.trouble), Tone.WARN),)
         for partition in view.places
-        if partition.is_read and partition.trouble
+        if partition.is_read and partition.trouble and view.stopped is not StopReason.DELETED
     ][:1]
     lines += [(TextRun(safe(note), Tone.MUTED),) for note in reversed(view.notes)]
     return tuple(lines[:2])

@@ -22,7 +22,7 @@ from ktui.tui.views.tail.run import TailRun
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.records.reading.start import TailedCluster
 
 
 class QueryRun(TailRun):
@@ -30,9 +30,9 @@ class QueryRun(TailRun):
 
     def __init__(self, state: ConsoleState, spec: TailSpec, wake: Callable[[TailRun], object]) -> None:
         self._settings = state.settings
-        super().__init__(state.feed, spec, wake)
+        super().__init__(state.records, spec, wake)
 
-    async def _start(self, cluster: LiveCluster) -> RunningTail:
+    async def _start(self, cluster: TailedCluster) -> RunningTail:
         if self.spec.query.is_plain:
             return await super()._start(cluster)
         from ktui.adapters.records.queries.live import LiveQuery

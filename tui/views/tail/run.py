@@ -15,10 +15,10 @@ from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords, Start, StartOffsets
 from ktui.aliases import method_aliases
-from ktui.tui.console.feed import FeedPort
+from ktui.tui.console.feed import RecordSource
 
 if TYPE_CHECKING:
-    from ktui.adapters.live.connect import LiveCluster
+    from ktui.adapters.records.reading.start import TailedCluster
 
 FETCH_TIMEOUT_S = 15.0
 """The timeout for fetching a record or its neighbours."""
@@ -35,7 +35,7 @@ class TailRun:
     up. It receives the run as an argument, because it may be called before the constructor returns.
     """
 
-    def __init__(self, feed: FeedPort, spec: TailSpec, wake: Callable[[TailRun], object]) -> None:
+    def __init__(self, feed: RecordSource, spec: TailSpec, wake: Callable[[TailRun], object]) -> None:
         self.spec = spec
         """The most recently requested spec."""
         self._wake = wake
@@ -48,7 +48,7 @@ class TailRun:
         started = feed.submit(self._start)
         started.add_done_callback(self._handle_start_result)
 
-    async def _start(self, cluster: LiveCluster) -> RunningTail:
+    async def _start(self, cluster: TailedCluster) -> RunningTail:
         """Start the tail or the multi-topic search.
 
         The reading code is imported here, on the feed's thread, so that the screen does not wait for it.

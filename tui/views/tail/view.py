@@ -67,8 +67,10 @@ from ktui.tui.views.tail.trace_form import open_trace_form
 from ktui.tui.views.view import View
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.lines.tail_lines import TailLines
 from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width
 
 
 class TailView(View):
@@ -78,8 +80,8 @@ class TailView(View):
     FILTER_HINTS = RECORD_FILTER_KEY_HINTS
     BORROWED_KEYS: ClassVar[Mapping[str, str]] = {"scale": "only-key"}
     KEYS: ClassVar[Mapping[str, str]] = {
-        "filter": "search", "from": "start at", "follow": "follow", "open": "open",
-        "produce": "produce", "tail": "topics", "command": "cmd", "count": "count",
+        "filter": "search", "from": "from", "follow": "follow", "open": "open",
+        "tail": "choose topic", "produce": "produce", "command": "cmd", "count": "count",
         "remove-filter": "remove filter", "find-elsewhere": "trace",
         "schema-here": "schema", "all-partitions": "all partitions", "export": "export", "copy": "copy",
     }  # fmt: skip
@@ -109,6 +111,7 @@ class TailView(View):
         self._filter_draft = ""
         """The filter that was last rejected or removed, which the filter bar offers for editing."""
         self._has_chosen_start = False
+        self._played_to = 0.0
         self._suspended: dict[Location, tuple[TailSpec, FilterStack, bool]] = {}
         """The tails that gave way to the records of a count's row, and that going back restores."""
         self._export_worker: Worker[None] | None = None
@@ -256,14 +259,15 @@ class TailView(View):
         return self.lines.is_racing
 
     def _update_footer(self) -> None:
-        """Update the record counts and the status notes below the list."""
+        """Update the record counts, the formats and the status notes below the list."""
         snapshot, run = self._tail, self._run
         key = self.state.key("from")
-        self._counts.show(
-            tail_lines.counts_line(snapshot, width=self.available_width, key=key)
-            if snapshot is not None
-            else ()
-        )
+        formats = format_labels(EMPTY_WINDOW if snapshot is None else snapshot.window, self.decoder)
+        if self.state.player is not None:
+            formats = (*formats, TextRun("  sample data", Tone.MUTED))
+        width = self.available_width - cell_width(formats)
+        counts = () if snapshot is None else tail_lines.counts_line(snapshot, width=width, key=key)
+        self._counts.show((*counts, StatusSegment(formats, grow_right=True)))
         lines = tail_lines.footnote_lines(snapshot, self.away or (run.failure if run is not None else None))
         lines = (*search_lines.search_status_lines(snapshot, self.state.key("stop-reading")), *lines)
         if self._footnotes.display != bool(lines):
@@ -276,6 +280,7 @@ class TailView(View):
         if self.state.is_paused:
             super().update_view()
             return
+        self._follow_playback()
         run = self._run
         if run is not None and run.failure is not None and self._tail is None:
             self._start_tail(run.spec)
@@ -292,6 +297,7 @@ class TailView(View):
         """Refresh the title and the record pane once per second. The list is redrawn only if outdated, as after
         midnight.
         """
+        self._follow_playback()
         if self._list.is_outdated:
             self.update_view()
         else:
@@ -300,6 +306,13 @@ class TailView(View):
             # Only for a newer record, or the changing age would redraw an idle screen.
             self._list.update_record_pane()
 
+    def _follow_playback(self) -> None:
+        """Read again after the demo has gone back in time, because the list would show its future."""
+        if self.state.player is not None and self._run is not None:
+            before, self._played_to = self._played_to, self.state.player.playing.at
+            if self._played_to < before:
+                self._run.update_spec(self._run.spec.beginning_at(self._run.spec.start))
+
     # Title, commands and selection
 
     def title(self) -> Line:
@@ -307,8 +320,7 @@ class TailView(View):
         title = tail_lines.title(self._topic, self._tail, self._filters.label, is_masked=masked)
         if self._run is not None:
             title = (title[0], *query_labels(self._run.spec.query), *title[1:])
-        formats = format_labels(EMPTY_WINDOW if self._tail is None else self._tail.window, self.decoder)
-        return (*title, *search_lines.search_scope_title(self._tail), *formats)
+        return (*title, *search_lines.search_scope_title(self._tail))
 
     def remarks(self) -> Sequence[Line]:
         """Return the note next to the title: the filter error if there is one, otherwise the tail's state."""

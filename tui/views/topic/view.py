@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
+from typing import Final
 
 from textual import on
 from textual.widget import Widget
@@ -17,19 +18,28 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.rebuild import IncrementalRebuilder
+from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailPanel
 from ktui.tui.views.help_page import LEADER, REPLICAS, HelpPage
 from ktui.tui.views.overview.traffic import CLUSTER_SPARK_WIDTHS
-from ktui.tui.views.tabbed_view import TabbedView
+from ktui.tui.views.tabbed_view import TAB_STEPS, TabbedView
 from ktui.tui.views.topic.dead_letter_note import DeadLetterNote
 from ktui.tui.views.topic.details import DetailsReader
+from ktui.tui.views.topic.partition_details import MIN_HEIGHT, PartitionDetails
 from ktui.tui.views.topic.summary import summary_lines, title
 from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
+from ktui.tui.views.topic.tabs.keys import KeysTab
 from ktui.tui.views.topic.tabs.partitions import PartitionsTab
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.text.cells import Line, TextRun, Tone
+
+_FIXED_ROWS: Final = 3
+"""The title, the gap below the summary, and the tab names."""
+_MIN_TABLE_HEIGHT: Final = 7
 
 
 class TopicView(TabbedView):
@@ -64,10 +74,15 @@ class TopicView(TabbedView):
         self._opened: Location | None = None
         super().__init__(state, {name: tab.table for name, tab in self._tabs.items()})
         self._heading = LinesPanel(classes="tab-heading")
+        self._partition_details = PartitionDetails(state, "")
+        self._detail_panel = DetailPanel(self._update_details)
+        self._detail_rebuilder: IncrementalRebuilder[Sequence[Line]] = IncrementalRebuilder(
+            self, self._detail_lines, self._detail_panel.show
+        )
 
     def content(self) -> Sequence[Widget]:
         self._heading.display = False
-        return (self._facts, self._tab_line, self._heading, *self.tables.values())
+        return (self._facts, self._tab_line, self._heading, *self.tables.values(), self._detail_panel)
 
     @property
     def _active_tab(self) -> TopicTab:
@@ -86,6 +101,7 @@ class TopicView(TabbedView):
         """Switch to the topic `subject`, and reset the loaded details and every tab."""
         super().set_subject(subject)
         self._details.reset()
+        self._partition_details = PartitionDetails(self.state, subject)
         for tab in self._tabs.values():
             tab.begin(subject)
 
@@ -119,6 +135,33 @@ class TopicView(TabbedView):
             self._heading.display = bool(heading)
             self._heading.show(heading)
         super().update_view()
+        self._update_details()
+
+    @on(BigTable.Highlighted)
+    def _update_details(self) -> None:
+        """Give the rows that the partitions leave to the selected one's details, or a few if the list scrolls."""
+        table, panel = self.tables[PartitionsTab.NAME], self._detail_panel
+        free = self.size.height - len(self._facts.lines) - _FIXED_ROWS - self.fault_panel.size.height
+        needed = HEADER_HEIGHT + table.listed_rows.count
+        rows = min(needed + SPACER_HEIGHT, free - max(MIN_HEIGHT, free // 4))
+        is_shown = table.display and table.cursor_key is not None and rows >= min(needed, _MIN_TABLE_HEIGHT)
+        if (height := str(rows) if is_shown else "1fr") != str(table.styles.height).removesuffix(".0"):
+            table.styles.height = height
+        if panel.display != is_shown:
+            panel.display = is_shown
+        if is_shown:
+            self._detail_rebuilder.request()
+
+    def _detail_lines(self) -> Steps[Sequence[Line]]:
+        topic, index = self._topic, self.tables[PartitionsTab.NAME].cursor_key
+        width, height = self._detail_panel.size
+        if topic is None or not isinstance(index, int) or index >= topic.partition_count or not width:
+            return ()
+        keys = self._tabs[KeysTab.NAME]
+        assert isinstance(keys, KeysTab)
+        return (
+            yield from self._partition_details.lines(topic, index, keys.top_key(topic, index), width, height)
+        )
 
     def tick(self) -> None:
         """Redraw the page once per second."""
@@ -140,9 +183,12 @@ class TopicView(TabbedView):
 
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, which include the schema command if a Schema Registry is configured."""
-        if self.state.settings.schema_registry is None:
-            return self.KEYS
-        return {name: BY_NAME[name].title for name in ("open", "next-tab", "tail-here", "schema-here")}
+        keys = self.KEYS
+        if self.state.settings.schema_registry is not None:
+            keys = {name: BY_NAME[name].title for name in ("open", "next-tab", "tail-here", "schema-here")}
+        if self.tab != PartitionsTab.NAME:
+            return keys
+        return {**keys, "open": "tail partition"}
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the topic and the active tab."""
@@ -153,7 +199,7 @@ class TopicView(TabbedView):
         return frozenset(offered)
 
     def run_command(self, name: str) -> None:
-        if name == "next-tab":
+        if name in TAB_STEPS:
             super().run_command(name)
         else:
             self._active_tab.run_command(name)

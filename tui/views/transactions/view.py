@@ -19,7 +19,7 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.transactions import SelectedTransaction
-from ktui.tui.text.formats import number
+from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.help_page import HelpPage
@@ -140,13 +140,21 @@ class TransactionsView(DetailedTableView):
 
     def title(self) -> Line:
         """Return the title with the number of transactions for each verdict."""
-        counts = Counter(transaction.status for transaction in self._scan.transactions)
+        listed = self._scan.transactions
+        # A producer has one transaction at a time, which has a row for each of its partitions.
+        distinct = {
+            (each.status, each.partition_name if each.producer_id is None else each.producer_id)
+            for each in listed
+        }
+        counts = Counter(status for status, _ in distinct)
+        partitions = len({each.partition_name for each in listed})
+        scope = f"  on {counted(partitions, 'partition')}" if len(distinct) < len(listed) else ""
         runs = (
             TextRun(f"  {number(counts[status])} {status}", rows.TONES[status])
             for status in MOST_SERIOUS_FIRST
             if counts[status]
         )
-        return (TextRun("Transactions", Tone.TITLE), *runs)
+        return (TextRun("Transactions", Tone.TITLE), *runs, TextRun(scope, Tone.MUTED))
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus the partitions that the scan could not read."""

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Hashable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, ClassVar, Final
+
+from textual import on
 
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.cluster.model import ReadFailure
@@ -13,8 +16,10 @@ from ktui.adapters.upgrades.check import UpgradeCheck
 from ktui.adapters.upgrades.findings import UpgradeReport
 from ktui.adapters.upgrades.levels import NEWEST, parse_release
 from ktui.tui.actions.page_stack import Location
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
+from ktui.tui.resources.cluster import SelectedRelease
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.upgrade import describe_cluster_state, describe_readiness
@@ -23,9 +28,11 @@ from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Say
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.upgrade import rows
+from ktui.widgets.forms.confirm import Notice
 from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
-from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.cells import Line, TextRun, Tone, plain
 
 if TYPE_CHECKING:
     from textual.widget import Widget
@@ -49,7 +56,11 @@ class UpgradeView(DetailedTableView):
             ("unknown", "a check could not run, so it has not passed"),
             ("manual", "ktui cannot see this, so check it yourself"),
         ),
-        (("copy", "copy the selected finding's fix"), ("refresh", "check again now")),
+        (
+            ("open", "show the plan that finalizes, or the whole text"),
+            ("copy", "copy the selected finding's fix"),
+            ("refresh", "check again now"),
+        ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"copy": "copy fix", "refresh": "check again"}
     COLUMNS = rows.COLUMNS
@@ -127,6 +138,29 @@ class UpgradeView(DetailedTableView):
         return (
             () if entry is None else rows.detail_lines(entry, self.detail_panel.size.width or self.size.width)
         )
+
+    def offered_commands(self) -> frozenset[str]:
+        entry = self._entries.get(self.table.cursor_key)
+        own = () if entry is None else ("open", "finalize-upgrade") if entry.command else ("open",)
+        return super().offered_commands().union(own)
+
+    def priority_keys(self) -> Mapping[str, str]:
+        return {"open": "show plan" if "finalize-upgrade" in self.offered_commands() else "open", **self.KEYS}
+
+    def current_selection(self) -> Selection:
+        return Selection(resource=SelectedRelease(str(self._target)))
+
+    @on(BigTable.Selected)
+    async def _open(self, event: BigTable.Selected) -> None:
+        """Open the plan of the step that finalizes the upgrade, or the whole text of any other row."""
+        event.stop()
+        entry = self._entries.get(event.key)
+        if entry is not None and entry.command:
+            await self.app.run_action("run('finalize-upgrade')")
+        elif entry is not None:
+            title = "Upgrade" if entry.number is None else f"Step {entry.number}"
+            details = rows.detail_lines(entry, sys.maxsize)  # The dialog wraps the lines itself.
+            self.app.push_screen(Notice(title, plain(details[0]), details[1:]))
 
     def clipboard_text(self) -> str | None:
         """Return the selected finding's fix, or the selected step's command or text."""

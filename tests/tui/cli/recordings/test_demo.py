@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from datetime import UTC, datetime
 from pathlib import Path
 
 from ktui.adapters import recordings
@@ -41,3 +43,33 @@ async def test_the_hint_follows_the_incident_and_its_keys_lead_to_the_problem() 
         await ui.until(lambda: "Unrecognized token 'order'" in ui.text and "Press esc" in ui.lines[-2])
         await ui.press("1")
         await hint_at(180, "Everything has recovered. Press 7")
+
+
+async def test_the_key_filter_finds_sample_records_up_to_the_playback_time() -> None:
+    async with replay(DEMO, is_demo=True) as ui:
+        player = ui.app.state.player
+        assert player is not None
+        begins_at = player.playing.begins_at
+        player.seek(begins_at + 30)
+        await ui.command("tail payments customer-7")
+        await ui.until(
+            lambda: "1 of 6 partitions" in ui.text and "following" in ui.text and "paid" in ui.text
+        )
+        assert set(re.findall(r"customer-\d+", ui.text)) == {"customer-7"}
+        assert "sample data" in ui.text
+
+        def newest() -> str:
+            return max(re.findall(r"(\d\d:\d\d:\d\d)\.", ui.text), default="")
+
+        start = f"{datetime.fromtimestamp(begins_at, UTC):%H:%M:%S}"
+        await ui.until(lambda: newest() > start)
+        player.seek(begins_at)
+        await ui.until(lambda: "" < newest() <= start)
+        await ui.press("P")
+        assert not ui.app.has_dialog
+
+
+async def test_the_same_file_has_no_records_as_an_ordinary_replay() -> None:
+    async with replay(DEMO) as ui:
+        await ui.command("tail payments")
+        await ui.until(lambda: "Not available in a replay" in ui.text)

@@ -8,10 +8,19 @@ import pytest
 from ktui.adapters.cluster.events import SourceName, SourceState
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.timeline.event_group import TimelineSnapshot
+from ktui.tui.cells.values import cell_value
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import SlicedRun, Steps
 from ktui.tui.text.times import TimeFormatter
-from ktui.tui.views.events.rows import EventGroupFilter, EventRows, EventTimeFormat, is_expandable, title_line
+from ktui.tui.views.events.rows import (
+    COLUMNS,
+    EventGroupFilter,
+    EventRows,
+    EventTimeFormat,
+    is_expandable,
+    title_line,
+)
+from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import plain
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
@@ -47,7 +56,9 @@ def _result(steps: Steps[object]):  # type: ignore[no-untyped-def]
 
 def texts(model: EventRows) -> list[str]:
     return [
-        "|".join(plain(cell).strip() for cell in model.row(index).cells[1:]).rstrip("|")
+        "|".join(
+            str(cell_value(*pair) or "") for pair in zip(model.row(index).cells[1:], COLUMNS[1:], strict=True)
+        ).rstrip("|")
         for index in range(model.count)
     ]
 
@@ -135,3 +146,11 @@ def test_a_time_finds_what_began_then_and_a_number_is_no_time() -> None:
     clock = LOOK.times.clock(story.started_at)
     assert _result(EventGroupFilter(NameFilter(clock[:8])).select(view, set(), LOOK.times)).stories == [story]
     assert not _result(EventGroupFilter(NameFilter(clock[:2])).select(view, set(), LOOK.times)).stories
+
+
+def test_one_column_shows_the_whole_text_at_eighty_columns() -> None:
+    model = rows(eventful(1).reducer.timeline.view)
+    text = plain(model.row(1).cells[1])
+    _, event, _ = lay_out(COLUMNS, 76)
+    assert text == "broker 2 left  2 leaders moved, 6 ISR shrinks"
+    assert event.width >= len(text)

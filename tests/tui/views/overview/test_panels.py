@@ -209,11 +209,11 @@ def test_a_cluster_to_which_no_broker_has_come_yet_is_told_as_such() -> None:
 
 def test_brokers_with_what_they_lead_and_how_full_they_are() -> None:
     assert lines(broker_panel(facts(without_broker_2(small())), 60, 5)) == [
-        "● 1 a ━━━━━━━━━━━━━━━━━━── 14 ━━━━────── 41%",
+        "● 1 a up 14 ? 41%",
         "✕ 2 b missing 41s 30 out of sync",
-        "● 3 c ━━━━━━━━━━━━━━━━━━━━ 16 ━━━━────── 43%",
+        "● 3 c up 16 ? 43%",
         "Controllers ◆ 101 leader ● 102 ● 103",
-        "majority caught up: 3 of 3",
+        "quorum 3/3",
     ]
     assert "◆ 2, epoch 12" in lines(broker_panel(facts(zookeeper([])), 60, 12))[-3]
 
@@ -362,7 +362,9 @@ def test_an_outage_leaves_a_lower_bound_and_keeps_the_affected_topics_listed() -
 
 def test_broker_sparklines_share_one_scale() -> None:
     skewed = rates({1: (749.0,) * 30, 2: (12.0,) * 30, 3: (12.0,) * 30})
-    traffic = [row for row in lines(broker_panel(facts(small(), rates=skewed), 70, 20)) if "msg/s" in row]
+    traffic = [
+        row for row in lines(broker_panel(facts(small(), rates=skewed), 70, 20)) if row.startswith("●")
+    ]
     assert ["█" in row for row in traffic] == [True, False, False]
 
 

@@ -102,7 +102,7 @@ def test_what_could_not_be_read_is_a_sentence_each() -> None:
     ]
     shown = [plain(line) for line in read_failure_lines(faults, NOW)]
     assert shown == [
-        "▲ zookeeper, z:2181: connection lost\\x1b[2J  for 5s",
+        "▲ zookeeper, z:2181: connection lost\\x1b[2J (5s)",
         "▲ 2 more could not be read   press 5 to see all",
     ]
     assert len(read_failure_lines(faults, NOW, 3)) == 3

@@ -37,7 +37,7 @@ def test_caught_up_by_age_or_by_records() -> None:
 
 
 def test_the_majority() -> None:
-    assert quorum.majority_status(made()).text == "majority caught up: 3 of 3"
+    assert quorum.majority_status(made()).text == "3/3 voters caught up"
     lost = made(behind_s=90)
     assert quorum.majority_status(lost).text == "NO MAJORITY caught up: 0 of 3"
     assert quorum.majority_status(lost).tone is Tone.BAD
@@ -62,7 +62,7 @@ def test_a_broker_that_is_gone_is_not_only_behind() -> None:
 def test_facts_in_kraft() -> None:
     assert texts(quorum.summary_lines(small(), UTC, NOW)) == [
         "Leader      ◆ 101   epoch 7",
-        "Quorum      majority caught up: 3 of 3",
+        "Quorum      3/3 voters caught up",
         "Committed   up to offset 5,000 (metadata log high watermark)",
         "Metadata    version 4.4-IV2",
     ]
@@ -78,7 +78,7 @@ def test_facts_in_zookeeper_mode() -> None:
         "Since       2026-11-23 13:00:00 UTC",
         "Source      the /controller znode",
     ]
-    assert "has no controller quorum" in quorum.no_quorum_message(zookeeper([]))
+    assert "metadata in ZooKeeper" in quorum.no_quorum_message(zookeeper([]))
     migrating = zookeeper([], mode=Mode.MIGRATING, migration=Migration(101, 1, None, None, (1, 2)))
     assert "--bootstrap-controller" in quorum.no_quorum_message(migrating)
 

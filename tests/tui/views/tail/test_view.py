@@ -54,7 +54,7 @@ async def test_a_key_of_a_topic_at_eighty_by_twenty_four(tails: Tails) -> None:
             "  14:00:00.000  4  182,713  c42     <empty>",
         ]
         assert ui.lines[-2] == ("38 of 1.2M records: last 10,000 per partition, then live  12 to read")
-        assert ui.keys.startswith("/ search  b start at  f follow  enter open  P resend  8 topics  ? help")
+        assert ui.keys.startswith("/ search  b from  f follow  enter open  8 choose topic  P resend  ? help")
 
 
 async def test_title_and_lines_answer_f_in_the_same_frame(tails: Tails) -> None:

@@ -21,7 +21,7 @@ from ktui.adapters.records.key_stats.model import KeyShare, KeyStats, Percentile
 from ktui.adapters.records.record import Record, TimestampType
 from ktui.tui.actions.page_stack import Location, ScreenName
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.tui.builders import small
+from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 
 KEYS_TAB: Final = Location(ScreenName.TOPIC, "orders", "keys")
@@ -238,3 +238,23 @@ async def test_a_replay_takes_no_sample(samples: Sampler, monkeypatch: pytest.Mo
             view._tabs["keys"].draw(state.snapshot.topics.get("orders"))
         await ui.settle()
         assert (view.tables["keys"].empty_text, samples.calls) == ("Keys are not recorded.", 0)
+
+
+async def test_the_details_follow_the_cursor_and_show_the_top_key_once_sampled(
+    samples: Sampler, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async with keys_console(first_screen="topics", first_topic="orders") as ui:
+        await ui.press("j", "j", "j")
+        await ui.until(lambda: "─ orders-3" in ui.text)
+        assert "1 (a) leader   2 (b) in sync" in ui.line_with("Replicas")
+        assert samples.calls == 0
+        await ui.press("shift+tab")
+        await ui.until(lambda: "[keys]" in ui.text and "guest" in ui.text)
+        assert "─ orders-3" not in ui.text
+        await ui.press("tab")
+        await ui.until(lambda: "customer-1, 60" in ui.text)
+        await ui.give(without_broker_2(small()))
+        await ui.until(lambda: "2 (b) ✕ missing" in ui.text)
+        locations = visited(ui, monkeypatch)
+        await ui.press("enter")
+        assert locations == [Location(ScreenName.TAIL, "orders", "partition=3")]

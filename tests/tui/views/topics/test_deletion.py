@@ -103,4 +103,4 @@ def test_what_became_of_it() -> None:
     queued = ChangeOutcome(OutcomeState.QUEUED, "It is queued.", notes=("Broker 2 is down.",))
     assert texts(outcome_lines(queued)) == ["It is queued.", "Broker 2 is down."]
     saved = ChangeOutcome(OutcomeState.DONE, "Deleted.", saved_to=(Path("/a"), Path("/b")))
-    assert texts(outcome_lines(saved)) == ["Deleted.", "Definition saved to /a", "Definition saved to /b"]
+    assert texts(outcome_lines(saved)) == ["Deleted.", "Use :recreate TOPIC to restore them empty."]

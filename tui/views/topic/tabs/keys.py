@@ -12,17 +12,19 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.data_formats import (
     AUTO_FORMATS,
 )
+from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.key_stats.model import KeyStats
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.text.formats import age, percent
-from ktui.tui.text.key_stats import no_keys_message, summary_lines, unread_failures
+from ktui.tui.text.key_stats import format_key, format_share, no_keys_message, summary_lines, unread_failures
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.periodic_reader import PeriodicReader
 from ktui.tui.views.topic import key_rows
 from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
-from ktui.widgets.text.cells import Line
+from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -32,6 +34,7 @@ LISTED_KEYS: Final = 100
 _MAX_FILTER_KEY_BYTES: Final = 4_096
 _MIN_SHOWN_AGE_S: Final = 60.0
 _MARGINS: Final = 2
+_TOP_KEY_WIDTH: Final = 30
 
 
 class _Sampling:
@@ -150,6 +153,27 @@ class KeysTab(TopicTab):
         elif age_s >= _MIN_SHOWN_AGE_S:
             remark = f". Taken {age(age_s)} ago: press {self.state.key('refresh')} to sample again."
         return summary_lines(stats, self.context.view.available_width - _MARGINS, remark=remark)
+
+    def top_key(self, topic: Topic, partition: int) -> Line:
+        """Describe a partition's most frequent key. Sampling is costly, so only visiting this tab starts it."""
+        sampling, stats = self._sampling, self._stats
+        if self.state.player is not None:
+            return ()
+        if sampling is None or stats is None or sampling.topic.id != topic.id:
+            return (
+                TextRun(self.state.key("previous-tab"), Tone.KEY),
+                TextRun(" samples the keys", Tone.MUTED),
+            )
+        key = next((key for key in stats.keys if key.partition == partition), None)
+        if key is None:
+            return (TextRun("not among the sample's most frequent keys", Tone.MUTED),)
+        text = format_key(self._decoder.read_part(key.record, RecordPart.KEY))
+        age_s = sampling.reader.age_s() or 0.0
+        return (
+            TextRun(cut(text, _TOP_KEY_WIDTH), Tone.ACCENT),
+            TextRun(f", {format_share(key.share)} of the topic"),
+            TextRun(f" ({age(age_s)} ago)" if age_s >= _MIN_SHOWN_AGE_S else "", Tone.MUTED),
+        )
 
     def faults(self) -> Sequence[ReadFailure]:
         """Return the failure of the last refresh, and the partitions that the sample could not read."""

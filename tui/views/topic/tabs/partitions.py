@@ -6,9 +6,11 @@ from collections.abc import Sequence
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import OF_PARTITIONS
+from ktui.tui.views.messages import Navigate
 from ktui.tui.views.partitions.change_marks import ChangeMarks
 from ktui.tui.views.partitions.rows import PartitionRowContext
 from ktui.tui.views.topic import partition_rows as topic_partitions
@@ -63,8 +65,14 @@ class PartitionsTab(TopicTab):
         self.table.show(topic_partitions.TopicPartitionRows(topic, context, self.context.details.details))
 
     def offers(self) -> frozenset[str]:
-        """Return the names of the commands that elect leaders and reassign partitions."""
-        return frozenset({"elect", "move"})
+        """Return the names of the commands that elect leaders, reassign partitions and tail one."""
+        can_tail = self.table.cursor_key is not None and self.state.has_records
+        return frozenset({"elect", "move", *(("open",) if can_tail else ())})
+
+    def open_row(self) -> None:
+        """Tail the selected partition."""
+        location = Location(ScreenName.TAIL, self.topic_name, f"partition={self.table.cursor_key}")
+        self.context.view.post_message(Navigate(location))
 
     def chosen(self) -> Selection:
         """Return the marked partitions, or the whole topic if none is marked."""

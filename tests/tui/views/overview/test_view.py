@@ -1,0 +1,28 @@
+"""The whole Overview in a small terminal."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ktui.adapters.cluster.model import ReadFailure
+from tests.tui.builders import NOW, without_broker_2
+from tests.tui.harness import console
+from tests.tui.states import zookeeper_lost
+
+
+async def test_two_faults_are_each_stated_once_above_one_recovery_list() -> None:
+    lost = zookeeper_lost().snapshot
+    withheld = ReadFailure(
+        "min.insync.replicas", "cluster", "DescribeConfigs not sent: ZooKeeper is down", NOW
+    )
+    denied = ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW)
+    async with console(replace(without_broker_2(lost), faults=(*lost.faults, withheld, denied))) as ui:
+        await ui.until(lambda: "Next:" in ui.text)
+        assert "1. start ZooKeeper   2. start broker 2   3. press E" in ui.line_with("Next:")
+        assert ui.text.count("connection refused") == ui.text.count("start broker 2") == 1
+        assert "stale" not in ui.text
+        assert "min.insync.replicas" not in ui.text
+        assert denied.reason in ui.text
+        await ui.pilot.resize_terminal(160, 45)
+        await ui.until(lambda: "export" in ui.keys)
+        assert "elect" not in ui.keys

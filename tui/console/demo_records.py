@@ -1,0 +1,30 @@
+"""The source of records in `ktui demo`."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, TypeVar
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.recordings.samples.brokers import SampleBrokers
+from ktui.tui.console.feed import PlayerPort
+
+if TYPE_CHECKING:
+    from ktui.adapters.records.reading.start import TailedCluster
+
+T = TypeVar("T")
+
+
+class DemoRecords:
+    """A `RecordSource` for the sample records. They are few, so they are read on the UI's own event loop."""
+
+    def __init__(self, snapshot: Callable[[], ClusterSnapshot], player: PlayerPort) -> None:
+        self._brokers = SampleBrokers(snapshot, lambda: player.playing)
+
+    def submit(self, work: Callable[[TailedCluster], Awaitable[T]]) -> Future[T]:
+        async def run() -> T:
+            return await work(self._brokers)
+
+        return asyncio.run_coroutine_threadsafe(run(), asyncio.get_running_loop())
