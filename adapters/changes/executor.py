@@ -62,6 +62,8 @@ _DECIDED_BY_PLAN: Final = frozenset(
         GuardName.UNFINISHED_BALANCE,
         GuardName.MIN_ISR,
         GuardName.TIERED_STORAGE,
+        GuardName.RESTORE,
+        GuardName.BACKUP,
     }
 )
 

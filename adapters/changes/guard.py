@@ -36,6 +36,8 @@ class GuardName(StrEnum):
     UNFINISHED_BALANCE = "unfinished-balance"
     TIERED_STORAGE = "tiered-storage"
     MIN_ISR = "below-min-isr"
+    RESTORE = "unsafe-restore"
+    BACKUP = "no-backup"
     NAME = "name-not-confirmed"
     NOT_HANGING = "not-hanging"
     SAVE = "definition-not-saved"

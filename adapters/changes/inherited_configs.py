@@ -1,4 +1,4 @@
-"""Finds the values that configs revert to once their overrides are deleted."""
+"""Finds the values that configs inherit: in a new topic, or once their overrides are deleted."""
 
 from __future__ import annotations
 
@@ -25,6 +25,17 @@ _UNLISTED_PARENTS: Final = {
     "segment.jitter.ms": ("log.roll.jitter.ms", "log.roll.jitter.hours"),
 }
 """The broker configs that a topic's synonyms omit unless the first one is set, in order of precedence."""
+_NEW_TOPIC_PARENTS: Final = {
+    "retention.ms": _UNLISTED_PARENTS["retention.ms"],
+    "retention.bytes": ("log.retention.bytes",),
+    "cleanup.policy": ("log.cleanup.policy",),
+    "compression.type": ("compression.type",),
+    "max.message.bytes": ("message.max.bytes",),
+    **{
+        f"message.timestamp.{name}": (f"log.message.timestamp.{name}",)
+        for name in ("type", "before.max.ms", "after.max.ms", "difference.max.ms")
+    },
+}
 _UNIT_MS: Final = {"minutes": 60_000, "hours": 3_600_000}
 
 
@@ -45,6 +56,22 @@ async def read_inherited(
                 config, value=_convert(parents[0], config.name), source=parents[0].source
             )
     return inherited
+
+
+async def read_new_topic_defaults(context: PlanContext) -> dict[str, str]:
+    """Return the inherited configs that decide which records a new topic accepts and keeps. Raises AdapterError."""
+    broker = min(context.identity.brokers, default=None)
+    if broker is None:
+        return {}
+    keys = [parent for parents in _NEW_TOPIC_PARENTS.values() for parent in parents]
+    describe = partial(describe_broker_configs, broker_id=broker, keys=keys)
+    found = await context.admin.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker, describe)
+    return {
+        key: value
+        for key, parents in _NEW_TOPIC_PARENTS.items()
+        for parent in reversed(parents)
+        if parent in found and (value := _convert(found[parent], key)) is not None
+    }
 
 
 async def _read_parents(context: PlanContext, config: ConfigValue) -> Sequence[ConfigSynonym | ConfigValue]:

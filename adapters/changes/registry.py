@@ -40,6 +40,7 @@ from ktui.adapters.changes.operations.register_schema import RegisterSchemaOpera
 from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnectorOffsetsOperation
 from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
 from ktui.adapters.changes.operations.restart_connector import RestartConnectorOperation
+from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui.adapters.changes.operations.resume_balance import ResumeBalanceOperation
 from ktui.adapters.changes.operations.resume_connector import ResumeConnectorOperation
 from ktui.adapters.changes.operations.send_back import SendBackOperation
@@ -55,6 +56,7 @@ OPERATIONS: Final[tuple[Operation[Any], ...]] = (
     CreateTopicOperation(),
     DeleteTopicOperation(),
     DeleteTopicsOperation(),
+    RestoreTopicOperation(),
     ProduceOperation(),
     SendBackOperation(),
     AddPartitionsOperation(),

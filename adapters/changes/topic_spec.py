@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import field
-from typing import Final
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.cluster.topic_names import topic_name_error
@@ -14,6 +15,9 @@ from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.parsing.fields import FieldTimeContext
 from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.backups.backup import BackupOptions
 
 MAX_INT32: Final = 2**31 - 1
 MAX_INT16: Final = 2**15 - 1
@@ -41,6 +45,10 @@ class DeleteTopic(Change):
     topic_id: bytes | None = None
     ignores_tiered_storage: bool = False
     """Whether the topic may be the index of tiered storage."""
+    backup_directory: Path | None = None
+    """The directory into which the topic is backed up first, or None for no backup."""
+    backup: BackupOptions | None = None
+    """That backup's file and limits. Set during planning."""
 
 
 def validate_create_topic(spec: CreateTopic) -> None:

@@ -34,6 +34,20 @@ def write_atomically(path: Path, data: bytes, *, mode: int = 0o666, sync: bool =
         _sync_directory(target.parent)
 
 
+def rename_to_new(source: Path, target: Path) -> None:
+    """Rename a file durably. Raises FileExistsError instead of replacing the target."""
+    try:
+        os.link(source, target)
+    except FileExistsError:
+        raise
+    except OSError:  # FAT and some network file systems have no hard links.
+        target.touch(mode=0o600, exist_ok=False)
+        source.replace(target)
+    else:
+        source.unlink()
+    _sync_directory(target.parent)
+
+
 def _sync_directory(directory: Path) -> None:
     descriptor = os.open(directory, os.O_RDONLY)
     try:

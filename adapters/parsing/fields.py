@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY
 from datetime import UTC, tzinfo
+from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from ktui.adapters.parsing.sizes import parse_size_bytes
@@ -42,6 +43,15 @@ def parse_text(text: str, now: FieldTimeContext) -> str:
     """Return the text unchanged. This is the default parser of a field."""
     del now
     return text
+
+
+def parse_path(text: str, now: FieldTimeContext) -> Path:
+    """Parse a path, expanding `~` as a shell does."""
+    del now
+    try:
+        return Path(text).expanduser()
+    except RuntimeError:  # There is no such user.
+        return Path(text)
 
 
 def parse_whole_number(text: str, now: FieldTimeContext) -> int:

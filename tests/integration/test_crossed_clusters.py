@@ -36,6 +36,7 @@ from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.little_letters import DLQ
 from tests.integration.lone_node import LoneNode, lone_node
 from tests.integration.test_administration_by_keyboard import ask, go, has
+from tests.support.backups import FORMAT_1
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes
 from tests.support.live import target
@@ -57,6 +58,7 @@ CHANGES: Final = {
     "create-topic": "topic create fresh --partitions 1 --replication-factor 1",
     "delete-topic": "topic delete orders --confirm orders",
     "delete-topics": "topic delete orders others --confirm orders --confirm others",
+    "restore-topic": f"topic restore {FORMAT_1} --execute",
     "produce": "produce orders",
     "send-back": f"dlq send-back {DLQ} --execute",
     "add-partitions": "topic alter orders --partitions 3",

@@ -8,6 +8,7 @@ import signal
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Final
 from uuid import uuid4
 
@@ -33,6 +34,7 @@ from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from tests.integration.rights import PRINCIPAL, Rights
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.integration.test_balance_execution import MB, NO_LIMIT, PATIENT
+from tests.support.backups import FORMAT_1
 from tests.support.clients.independent import wait_until
 from tests.support.clients.ledger import Ledger
 from tests.support.clients.sick_groups import Transaction
@@ -141,6 +143,11 @@ def review_is_complete(guest: Guest) -> str | None:
     return None if out and "incomplete" not in out else said or out
 
 
+def backup_is_written(guest: Guest) -> str | None:
+    with TemporaryDirectory() as directory:
+        return seen_in("Backed up", "topic", "backup", TOPIC, f"{directory}/file")(guest)
+
+
 PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "topics, leaders, in-sync replicas, throughput": seen_in(TOPIC, "topic", "list"),
     "topic configs": seen_in("retention.ms", "config", "get", "--topic", TOPIC, "--all"),
@@ -157,6 +164,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "a topic's hot keys and record sizes": seen_in("null keys (100.0%)", "topic", "keys", TOPIC),
     "whether an open transaction is hanging": verdict_is_known,
     "the topic review": review_is_complete,
+    "a topic backup": backup_is_written,
     "ACLs": seen_in(PRINCIPAL, "acl", "list"),
     "SCRAM users": seen_in("guest", "user", "list"),
     "quotas": seen_in("", "quota", "list"),
@@ -253,6 +261,7 @@ def words_of(name: str, use: DocumentedChange, spare: str) -> tuple[tuple[str, .
     words: dict[str, tuple[str, ...]] = {
         "create-topic": ("topic", "create", "made", "--partitions", "1", "--replication-factor", "1"),
         "delete-topic": ("topic", "delete", spare, "--confirm", spare),
+        "restore-topic": ("topic", "restore", str(FORMAT_1), "--execute"),
         "produce": ("produce", TOPIC),
         "send-back": ("dlq", "send-back", spare, "--to", TOPIC, "--wait", "0", "--execute"),
         "add-partitions": ("topic", "alter", spare, "--partitions", "4"),

@@ -135,10 +135,17 @@ class Command:
     """Whether the key binding takes priority over the focused widget."""
     needs_leaders: bool = False
     """Whether the command is withheld while ktui cannot authenticate, and so does not know the current leaders."""
+    uses_files: bool = False
+    """Whether the command reads or writes files that the user names, which the web view must not allow."""
 
     @property
     def changes_cluster(self) -> bool:
         return bool(self.operation)
+
+    @property
+    def opens_dialog(self) -> bool:
+        """Return whether the command opens a dialog for the selection, as every change does."""
+        return bool(self.operation or self.opens)
 
     @property
     def needs_cluster(self) -> bool:

@@ -164,7 +164,7 @@ class CommandDispatcher:
         delegate to the view.
         """
         command = BY_NAME[name]
-        if command.changes_cluster:
+        if command.opens_dialog:
             self._open_change_dialog(command)
         elif (place := target_location(self._host, command) or self._screen_location(name)) is not None:
             await (self._restart_at if command.starts_over else self.go)(place)
@@ -195,7 +195,7 @@ class CommandDispatcher:
     def make_run_callback(self, name: str) -> Callable[[], Awaitable[None]]:
         """Create a palette callback that later runs the command on the current selection."""
         command = BY_NAME[name]
-        uses_selection = command.changes_cluster and (command.is_local or command.needs_topic)
+        uses_selection = command.opens_dialog and (command.is_local or command.needs_topic)
         selection = self._current_selection(command) if uses_selection else None
 
         async def start() -> None:
@@ -278,7 +278,7 @@ class CommandDispatcher:
                 self._host.remark(seek(self._host.state, argument))
             case "earlier":
                 await self._open_recording(argument)
-            case _ if command.changes_cluster:
+            case _ if command.opens_dialog:
                 self._open_change_dialog(command, argument)
             case "filter" if argument:
                 self._host.pages.view.set_filter(argument)

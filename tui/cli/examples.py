@@ -62,12 +62,19 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui topic review -p prod",
         "ktui topic review 'staging.*' --idle 7d --json -p prod",
     ),
+    "topic backup": ("ktui topic backup orders orders.jsonl.gz -p prod",),
+    "topic restore": (
+        "# Verify the file and show the plan",
+        "ktui topic restore orders.jsonl.gz --as orders-v2 -p dev",
+        "ktui topic restore orders.jsonl.gz --all-groups --execute -p dev",
+    ),
     "topic create": (
         "ktui topic create orders --partitions 12 --replication-factor 3 -p dev",
         "ktui topic create customers --config cleanup.policy=compact -p dev",
     ),
     "topic delete": (
         "ktui topic delete old-orders -p dev",
+        "ktui topic delete old-orders --backup backups -p dev",
         "# In a script, confirm with an option instead of at the prompt",
         "ktui topic delete old-orders --confirm old-orders -p dev",
     ),

@@ -72,9 +72,9 @@ def outcome_lines(outcome: ChangeOutcome) -> tuple[Line, ...]:
     lines: list[Line] = [(TextRun(safe(outcome.sentence), tone),)]
     lines += [line(safe(note)) for note in outcome.notes]
     if len(outcome.saved_to) == 1:
-        lines.append(line("Use :recreate to restore it empty."))
+        lines.append(line("Use :recreate to restore it, empty unless it was backed up."))
     elif outcome.saved_to:
-        lines.append(line("Use :recreate TOPIC to restore them empty."))
+        lines.append(line("Use :recreate TOPIC to restore them, empty unless they were backed up."))
     if outcome.rollback_path is not None:
         lines.append(line(TextRun(f"Rollback file: {safe(str(outcome.rollback_path))}", Tone.MUTED)))
     return tuple(lines)

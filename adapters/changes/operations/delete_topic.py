@@ -6,7 +6,9 @@ The topic's definition is saved first. The topic is deleted by ID if the cluster
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
 
 from ktui.adapters.changes.admin import AdminClient, TopicDefaults
 from ktui.adapters.changes.change import (
@@ -24,7 +26,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
-from ktui.adapters.changes.shell import format_create_command
+from ktui.adapters.changes.shell import format_create_command, format_ktui_command
 from ktui.adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import TopicDefinition
@@ -45,6 +47,10 @@ from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
+
+LATE_WRITE_WARNING = (
+    "ktui checks for new records just before deleting. A record written after that check would be lost."
+)
 
 
 class DeleteTopicOperation(Operation[DeleteTopic]):
@@ -71,10 +77,20 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     def command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         override = (OVERRIDE.option,) if change.ignores_tiered_storage else ()
-        return ("topic", "delete", Positional(change.name), *override, "--confirm", change.name)
+        return (
+            "topic",
+            "delete",
+            Positional(change.name),
+            *override,
+            *backup_args(change),
+            "--confirm",
+            change.name,
+        )
 
     def kafka_command_args(self, change: DeleteTopic) -> tuple[str, ...]:
         """Return the equivalent `kafka-topics.sh` command, which deletes by name and never by ID."""
+        if change.backup_directory is not None:
+            return ()
         return ("kafka-topics.sh", "--delete", "--topic", change.name)
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> PlanDraft:
@@ -93,7 +109,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         is_tiered = (overrides or {}).get("remote.storage.enable") == "true"
         known_id = topic_id_text(topic.id)
         method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
-        return PlanDraft(
+        draft = PlanDraft(
             DeleteTopic(topic.name, topic.id, change.ignores_tiered_storage),
             request=f"DeleteTopics: {topic.name}, {method}",
             undo="Deleted records cannot be recovered. To recreate the topic without them, run: "
@@ -122,6 +138,8 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             definitions=(definition,),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
         )
+        directory = change.backup_directory
+        return draft if directory is None else _with_backup(context, draft, topic, directory)
 
     def parameters(self, plan: ChangePlan, change: DeleteTopic) -> Mapping[str, object]:
         """Return the topic's ID, partition count, replication factor and size for the audit log."""
@@ -131,11 +149,55 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             "partitions": plan.impact.partitions,
             "replication_factor": plan.impact.replication_factor,
             "size_bytes": plan.impact.size_bytes,
+            **backup_parameters([change]),
         }
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopic) -> ChangeEvidence:
+        notes = await take_planned_backups(context, [change])
         context.report_sent(plan)
-        return await send_deletion(context, change, plan.definitions[0])
+        evidence = await send_deletion(context, change, plan.definitions[0])
+        return replace(evidence, notes=(*evidence.notes, *notes))
+
+
+def _with_backup(
+    context: PlanContext, draft: PlanDraft, topic: TopicDescription, directory: Path
+) -> PlanDraft:
+    """Add a backup to the draft of a deletion."""
+    from ktui.adapters.changes.backups import plan_backup
+
+    assert isinstance(draft.change, DeleteTopic)
+    assert draft.impact is not None
+    backup, refusals = plan_backup(context, topic, directory, draft.impact.size_bytes)
+    restore = format_ktui_command(("topic", "restore", str(backup.path), "--all-groups"), context.target)
+    return replace(
+        draft,
+        change=replace(draft.change, backup_directory=directory, backup=backup),
+        undo=f"Restore the backup: {restore}",
+        facts=(f"{topic.name} will be backed up first, to {backup.path}",),
+        warnings=(*draft.warnings, LATE_WRITE_WARNING),
+        definitions=(replace(draft.definitions[0], backup=backup.path),),
+        refusals=(*draft.refusals, *refusals),
+    )
+
+
+def backup_args(change: DeleteTopic) -> tuple[str, ...]:
+    """Return the `--backup` option of a deletion, if it has a backup."""
+    return () if change.backup_directory is None else ("--backup", str(change.backup_directory))
+
+
+def backup_parameters(changes: Sequence[DeleteTopic]) -> Mapping[str, object]:
+    """Return the planned backup files for the audit log, if there are any."""
+    paths = [str(change.backup.path) for change in changes if change.backup is not None]
+    return {"backups": paths} if paths else {}
+
+
+async def take_planned_backups(context: ApplyContext, changes: Sequence[DeleteTopic]) -> tuple[str, ...]:
+    """Run `back_up_first`, whose code is loaded only for a deletion that has a backup."""
+    if all(change.backup is None for change in changes):
+        return ()
+    from ktui.adapters.changes.backups import back_up_first
+
+    return await back_up_first(context, changes)
 
 
 def topic_definition(topic: TopicDescription, overrides: Mapping[str, str] | None) -> TopicDefinition:

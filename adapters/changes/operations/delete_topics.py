@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
@@ -22,7 +23,13 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation, send_deletion
+from ktui.adapters.changes.operations.delete_topic import (
+    DeleteTopicOperation,
+    backup_args,
+    backup_parameters,
+    send_deletion,
+    take_planned_backups,
+)
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
 from ktui.adapters.changes.topic_checks import format_count, require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
@@ -84,6 +91,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             "topic",
             "delete",
             *map(Positional, names),
+            *backup_args(change.topics[0]),
             *(word for name in names for word in ("--confirm", name)),
         )
 
@@ -101,7 +109,9 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         return PlanDraft(
             DeleteTopics(topics),
             request=f"DeleteTopics: {len(topics)} topics, one request each",
-            undo="Each topic's definition is saved, so you can recreate the topics. The records cannot be "
+            undo=f"Restore each topic from its backup in {topics[0].backup.path.parent}."
+            if topics[0].backup
+            else "Each topic's definition is saved, so you can recreate the topics. The records cannot be "
             "recovered.",
             facts=tuple(map(_plan_line, topics, impacts)),
             warnings=tuple(merged_warnings(names, warnings)),
@@ -121,6 +131,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             "topic_ids": {topic.name: topic_id_text(topic.topic_id) for topic in change.topics},
             "partitions": None if plan.impact is None else plan.impact.partitions,
             "size_bytes": None if plan.impact is None else plan.impact.size_bytes,
+            **backup_parameters(change.topics),
         }
 
     async def recheck(self, admin: AdminClient, change: DeleteTopics) -> None:
@@ -129,12 +140,14 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             await require_topic(admin, topic.name, topic.topic_id)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteTopics) -> ChangeEvidence:
+        notes = await take_planned_backups(context, change.topics)
         context.report_sent(plan)
         deletions = {
             topic.name: send_deletion(context, topic, definition)
             for topic, definition in zip(change.topics, plan.definitions, strict=True)
         }
-        return combine_deletions(await gather_deletions(deletions), "topics", pending=OutcomeState.QUEUED)
+        evidence = combine_deletions(await gather_deletions(deletions), "topics", pending=OutcomeState.QUEUED)
+        return replace(evidence, notes=(*evidence.notes, *notes))
 
 
 def write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:

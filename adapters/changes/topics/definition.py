@@ -36,6 +36,8 @@ class TopicDefinition:
     """The replicas of each partition, empty where they are unknown."""
     overrides: Mapping[str, str] | None = field(default=None)
     """The configs set on the topic itself, or None if they could not be read."""
+    backup: Path | None = None
+    """The file to which the topic is backed up before its deletion."""
 
     @property
     def partitions(self) -> int:
@@ -80,6 +82,8 @@ def save_definition(
         "configs": None if definition.overrides is None else dict(definition.overrides),
         "recreate": recreate,
     }
+    if definition.backup is not None:
+        document["backup"] = os.fsencode(definition.backup).decode(errors="replace")
     path = folder / _file_name(definition, saved_at)
     try:
         folder.mkdir(parents=True, mode=0o700, exist_ok=True)
@@ -111,6 +115,18 @@ def newest_definition(folder: Path, name: str | None, cluster_id: str | None) ->
 
     Raises ConfigError if the newest file for that name is corrupt, rather than falling back to an older one.
     """
+    path = _newest_file(folder, name, cluster_id)
+    return None if path is None else load_definition(path)
+
+
+def newest_backup(folder: Path, name: str, cluster_id: str | None) -> Path | None:
+    """Return the backup that was taken when the topic was last deleted, or None if there was none."""
+    path = _newest_file(folder, name, cluster_id)
+    backup = None if path is None else _read_json_object(path).get("backup")
+    return Path(backup) if isinstance(backup, str) else None
+
+
+def _newest_file(folder: Path, name: str | None, cluster_id: str | None) -> Path | None:
     files = sorted(folder.glob("*.json"), key=lambda path: path.stat().st_mtime_ns, reverse=True)
     for path in files:
         try:
@@ -121,7 +137,7 @@ def newest_definition(folder: Path, name: str | None, cluster_id: str | None) ->
                 load_definition(path)
             continue
         if is_wanted:
-            return load_definition(path)
+            return path
     return None
 
 

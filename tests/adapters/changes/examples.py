@@ -53,6 +53,7 @@ from ktui.adapters.changes.operations.stop_connector import StopConnector
 from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal, MoveState
 from ktui.adapters.changes.reassignments.batched.journal_format import encode_journal, encode_moves
+from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.cluster.model import Mode
@@ -67,10 +68,11 @@ from tests.adapters.changes.little_cluster import LittleCluster, with_orders
 from tests.adapters.changes.little_features import LittleFeatures
 from tests.adapters.changes.little_groups import READ, with_groups
 from tests.adapters.changes.little_incidents import LittleLoggers, with_offline_orders
-from tests.adapters.changes.little_letters import DLQ, with_letters
+from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
 from tests.adapters.changes.little_quotas import LittleQuotas
 from tests.adapters.changes.little_transactions import LittleTransactions
 from tests.adapters.changes.little_users import NEW, with_users
+from tests.support.backups import FORMAT_1
 
 INTERNAL = "__consumer_offsets"
 
@@ -119,6 +121,11 @@ def _quotas(admin: FakeAdmin) -> None:
 
 def _letters(admin: FakeAdmin) -> None:
     with_letters(admin)
+
+
+def _restorable(admin: FakeAdmin) -> None:
+    LittleCluster(admin, topics={"orders": {"retention.ms": "-1"}})
+    LittleLetters(admin).make("orders", 3)
 
 
 def _features(admin: FakeAdmin) -> None:
@@ -202,6 +209,7 @@ EXAMPLES: dict[str, Example] = {
         DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))),
         internal=DeleteTopics((DeleteTopic("orders"), DeleteTopic(INTERNAL))),
     ),
+    "restore-topic": Example(RestoreTopic(FORMAT_1, "orders"), _restorable, RestoreTopic(FORMAT_1, INTERNAL)),
     "add-partitions": Example(AddPartitions("orders", 3), internal=AddPartitions(INTERNAL, 3)),
     "alter-config": Example(
         AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5"}),

@@ -12,10 +12,13 @@ import tracemalloc
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any, Final, NamedTuple
+from unittest.mock import patch
 
 import pytest
 
+from ktui.adapters.backups.backup import BackupOptions, back_up_topic, backup_warnings
 from ktui.adapters.changes.groups.partition_reads import record_to_skip
 from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -184,6 +187,17 @@ async def key_stats(wanted: Wanted) -> str | None:
 
 
 @reader
+async def backup(wanted: Wanted) -> str | None:
+    topic = await wanted.admin.topic(TOPIC)
+    assert topic is not None
+    configs = patch("ktui.adapters.backups.backup.describe_topic_configs_all", return_value={})
+    with TemporaryDirectory() as directory, configs:
+        options = BackupOptions(Path(directory, "file"), timeout_s=5)
+        result = await back_up_topic(wanted.cluster.client, topic, options, topic_bytes=None)
+    return FOUND if result.trailer.records[0] else " ".join(backup_warnings(result.header, result.trailer))
+
+
+@reader
 async def around(wanted: Wanted) -> str | None:
     at = wanted.offset
     cut = Record(TOPIC, 0, at, NOW_MS + at, TimestampType.CREATE, KEY, VALUE[:1], cut=len(VALUE) - 1)
@@ -229,7 +243,7 @@ async def search(wanted: Wanted) -> str | None:
     return await streamed(open_search, wanted)
 
 
-STREAMING: Final = {"tail", "search"}
+STREAMING: Final = {"tail", "search", "backup"}
 """They wait for a quota as long as it takes."""
 OPTIONAL: Final = {"connector_status_log", "last_records"}
 """They refine what is shown, and leave it unrefined after any failure."""

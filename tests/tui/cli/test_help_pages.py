@@ -22,7 +22,8 @@ from tests.tui.cli.test_root import ktui
 VERBS = frozenset({
     "Cancel", "Check", "Compare", "Consume", "Create", "Delete", "Diagnose", "Elect", "Export", "Finalize", "Get",
     "Group", "Increase", "Inject", "Inspect", "List", "Manage", "Monitor", "Pause", "Print", "Produce", "Reassign",
-    "Record", "Register", "Remove", "Replay", "Reset", "Restart", "Resume", "Run", "Send", "Serve", "Set", "Show",
+    "Record", "Register", "Remove", "Replay", "Reset", "Restart", "Restore",
+    "Save", "Resume", "Run", "Send", "Serve", "Set", "Show",
     "Start", "Stop", "Stream", "Unregister", "Update", "Validate", "Abort", "Find", "Balance",
 })  # fmt: skip
 REPLACED_FIELDS: dict[str, dict[str, Any]] = {

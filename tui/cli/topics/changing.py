@@ -5,9 +5,13 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
+import click
+
 from ktui.adapters.changes.executor import ChangeExecutor
+from ktui.adapters.changes.operations.delete_topic import LATE_WRITE_WARNING
 from ktui.adapters.changes.operations.delete_topics import write_warnings
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.topic_checks import TopicMissingError
@@ -17,6 +21,7 @@ from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.change_command import CONFIRMED
+from ktui.tui.cli.changes.change_progress import apply_with_progress
 from ktui.tui.cli.changes.run_change import (
     check_confirmed_names,
     prompt_line,
@@ -24,13 +29,16 @@ from ktui.tui.cli.changes.run_change import (
     report_lost,
     report_outcome,
 )
-from ktui.tui.cli.exits import ExitCode, print_error, run_command
+from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
 from ktui.tui.text.formats import counted, number, size_with_unit
 from ktui.tui.text.sanitise import safe
 
 
 def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui topic delete` with the parsed command-line options in `given`."""
+    directory = given.get("backup")
+    if directory is not None and not directory.strip():
+        raise click.UsageError("--backup: must not be empty.")
     run_command(
         lambda: delete_topics(
             target,
@@ -38,6 +46,7 @@ def run_delete_command(target: ConnectionConfig, given: dict[str, Any]) -> None:
             given[CONFIRMED],
             if_exists=given["if_exists"],
             ignores_tiered_storage=given.get("ignore_tiered_storage", False),
+            backup_directory=None if directory is None else Path(directory),
         )
     )
 
@@ -49,6 +58,7 @@ async def delete_topics(
     *,
     if_exists: bool = False,
     ignores_tiered_storage: bool = False,
+    backup_directory: Path | None = None,
 ) -> int:
     """Plan and confirm the deletion of every topic, then delete them in turn and return the exit code.
 
@@ -60,17 +70,22 @@ async def delete_topics(
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         operator = cluster.operator
-        changes = [DeleteTopic(name, None, ignores_tiered_storage) for name in unique_names]
+        changes = [DeleteTopic(name, None, ignores_tiered_storage, backup_directory) for name in unique_names]
         plans = await _plan_deletions(operator, changes, if_exists=if_exists)
         if target.is_dry_run:
             return report_dry_run([replace(plan, warnings=_warnings(plan)) for plan in plans])
         typed = {plan.name: await _get_confirmation(plan, confirmed) for plan in plans}
+        if backup_directory is not None and confirmed:  # A prompt has already shown the warning.
+            print_note(LATE_WRITE_WARNING)
         codes = []
         remaining = list(_plans_to_apply(plans, typed))
         try:
             while remaining:
                 plan = remaining.pop(0)
-                outcome = await operator.apply(plan, typed=typed[plan.name], report=report_lost)
+                if backup_directory is None:
+                    outcome = await operator.apply(plan, typed=typed[plan.name], report=report_lost)
+                else:
+                    outcome = await apply_with_progress(operator, plan, typed[plan.name])
                 codes.append(report_outcome(outcome))
         finally:
             if remaining:
@@ -120,7 +135,7 @@ def _impact_lines(plan: ChangePlan) -> list[str]:
         f"{partitions}  RF {number(impact.replication_factor)}  "
         f"size {size_with_unit(impact.size_bytes)}  on cluster {safe(plan.cluster_id or '?')}"
     ]
-    return lines + [f"  {safe(warning)}" for warning in _warnings(plan)]
+    return lines + [f"  {safe(text)}" for text in (*plan.facts, *_warnings(plan))]
 
 
 def _warnings(plan: ChangePlan) -> tuple[str, ...]:

@@ -16,7 +16,7 @@ from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
-from ktui.tui.cli.param_types import Seconds
+from ktui.tui.cli.param_types import Bytes, Seconds
 
 _MAX_IDLE_S: Final = 3_650 * 86_400
 _if_exists_option = click.option(
@@ -212,6 +212,55 @@ def review_topics(target: ConnectionConfig, **given: Any) -> None:
     run_command(lambda: review_topics(target, **given))
 
 
+@topic.command("backup")
+@click.argument("name", metavar="TOPIC")
+@click.argument("file", metavar="FILE", type=click.Path(readable=False))
+@click.option(
+    "--from", "start", metavar="TIME", help="Omit the records before this time, e.g. 2h or 2026-01-31."
+)
+@click.option(
+    "--max-bytes-per-second",
+    "bytes_per_s",
+    type=Bytes(min=1),
+    metavar="SIZE",
+    help="Limit the total read rate across all brokers.  [default: unlimited]",
+)
+@click.option("--skip-space-check", is_flag=True, help="Continue even if the disk seems too small.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@connection_options
+def back_up_topic(target: ConnectionConfig, **given: Any) -> None:
+    """Save a topic's records, configs and group offsets to a new file.
+
+    Nothing in the cluster is changed. Exits 1 if records are missing from the file, because they were deleted
+    during the backup, or because a transaction stayed open for longer than --timeout.
+    """
+    from ktui.tui.cli.topics.backup import run_backup_command
+
+    run_backup_command(require_address(target), given)
+
+
+topic.add_command(
+    ChangeCommand(
+        "restore",
+        "restore-topic",
+        """Restore a topic and its group offsets from a backup.
+
+        Verifies the whole file and shows the plan. The topic must be new or empty. Exits 2 if the file is damaged,
+        and 3 if the restore would be refused.
+        """,
+        runs="topics.backup.run_restore_command",
+        besides=(
+            click.Option(
+                ["--execute", "executes"],
+                is_flag=True,
+                help="Restore the topic instead of only showing the plan.",
+            ),
+            click.Option(["--json", "as_json"], is_flag=True, help="Print the plan or the result as JSON."),
+        ),
+    )
+)
+
+
 class _ConditionalCommand(ChangeCommand):
     """A topic change that has `--if-exists` or `--if-not-exists`, and succeeds if that condition is not met."""
 
@@ -259,6 +308,11 @@ delete_topics = ChangeCommand(
             multiple=True,
             metavar="NAME",
             help="Confirm without a prompt by repeating the topic name (once per topic).",
+        ),
+        click.Option(
+            ["--backup"],
+            metavar="DIR",
+            help="Back up each topic into this directory first, and delete it only if its backup is complete.",
         ),
         click.Option(
             ["--ignore-tiered-storage"],

@@ -12,25 +12,25 @@ from ktui.adapters.changes.batch import batch_or_single
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.executor import ChangePaths
 from ktui.adapters.changes.operations.alter_configs import build_config_change
-from ktui.adapters.changes.operations.delete_topics import DeleteTopicsOperation
 from ktui.adapters.changes.topic_spec import CreateTopic, to_broker_value
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui.adapters.changes.topics.definition import newest_definition
+from ktui.adapters.changes.topics.definition import newest_backup, newest_definition
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.common.errors import AdapterError
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.form_flow import run_form_flow
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
 from ktui.tui.dialogs.records.produce_form import ProduceForm
 from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.tty.terminal import is_served
 from ktui.tui.views.messages import Navigate, TopicGone
+from ktui.tui.views.topics.backups import ask_backup_directory, offer_restore
 from ktui.tui.views.topics.create_topic import CreateTopicForm, SourceTopic
-from ktui.tui.views.topics.delete_topic import DeleteTopicDialog
+from ktui.tui.views.topics.delete_topic import DeleteTopicDialog, DeleteTopicsDialog
 from ktui.tui.views.topics.edit_config import RESET, EditConfigForm, complete_config_name, parse_extra_configs
 
 if TYPE_CHECKING:
@@ -102,25 +102,33 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
         app.refuse(f"{len(names)} topics are marked, but at most {MAX_BULK_TOPICS} can be deleted at once.")
         return
     state = app.state
-    if len(names) > 1:
-        change = DeleteTopicsOperation().build_change(chosen.values)
-        dialog = ChangeDialog(state, change, f"Delete {len(names)} topics", action="Delete all")
-    elif state.newest.is_loaded and state.newest.topics.get(names[0]) is None:
+    if len(names) == 1 and state.newest.is_loaded and state.newest.topics.get(names[0]) is None:
         app.refuse(f"Topic {names[0]} does not exist in this cluster.")
         return
-    else:
-        dialog = DeleteTopicDialog(state, names[0])
-    await app.push_screen_wait(dialog)
+    directory = None
+    while True:
+        dialog = (
+            DeleteTopicsDialog(state, names, directory)
+            if len(names) > 1
+            else DeleteTopicDialog(state, names[0], directory)
+        )
+        await app.push_screen_wait(dialog)
+        if not dialog.wants_backup:
+            break
+        directory = await ask_backup_directory(app, directory)
     for name in names if dialog.is_done else ():
         app.post_message(TopicGone(name))
 
 
 async def recreate(app: DialogHost, chosen: Selection) -> None:
-    """Open the form that creates a topic, prefilled with the saved definition of a topic that ktui deleted."""
+    """Recreate a topic that ktui deleted, from its saved definition or, if it has one, from its backup."""
     directory, name = ChangePaths().definitions, chosen.topic
     definition = await asyncio.to_thread(newest_definition, directory, name, app.state.newest.cluster_id)
     if definition is None:
         app.refuse(f"No saved definition of {name or 'any topic in this cluster'} was found in {directory}.")
+        return
+    backup = await asyncio.to_thread(newest_backup, directory, definition.name, app.state.newest.cluster_id)
+    if backup is not None and not is_served() and await offer_restore(app, definition.name, backup):
         return
     await _run_create_form(app, definition.name, None, again=definition)
 

@@ -1,28 +1,61 @@
-"""The dialog that deletes a topic, after showing what would be lost."""
+"""The dialogs that delete topics, after showing what would be lost."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Final
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import ClassVar, Final
 
+from textual.binding import Binding, BindingType
+
+from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.plan import ChangePlan, TopicImpact
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.change_plan import refusal_lines, target_line, warning_lines
 from ktui.tui.text.formats import UNKNOWN, age, counted, number, rate, size_with_unit, topic_id
+from ktui.tui.text.sanitise import safe
+from ktui.tui.tty.terminal import is_served
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 _RECENT_WRITE_S: Final = 60.0
 """The time after its last write during which a topic counts as in use."""
 
 
-class DeleteTopicDialog(ChangeDialog):
+class _DeletionDialog(ChangeDialog):
+    """A dialog that deletes topics. The user can leave it to choose a directory for their backups."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("ctrl+s", "choose_backup", "Back up first", show=False, priority=True)
+    ]
+    wants_backup = False
+
+    def action_choose_backup(self) -> None:
+        """Close the dialog with `wants_backup` set. The web view must not write to the server's disk."""
+        if not self._was_confirmed and not is_served():
+            self.wants_backup = True
+            self.action_leave()
+
+
+class DeleteTopicsDialog(_DeletionDialog):
+    """A dialog that deletes several topics."""
+
+    def __init__(self, state: ConsoleState, names: Sequence[str], backup_directory: Path | None) -> None:
+        change = DeleteTopics(tuple(DeleteTopic(name, backup_directory=backup_directory) for name in names))
+        super().__init__(state, change, f"Delete {len(names)} topics", action="Delete all")
+
+    def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
+        return (*super().format_plan(plan), *_backup_hint(plan))
+
+
+class DeleteTopicDialog(_DeletionDialog):
     """A dialog that shows the impact of deleting a topic, and requires its name as confirmation."""
 
-    def __init__(self, state: ConsoleState, name: str) -> None:
+    def __init__(self, state: ConsoleState, name: str, backup_directory: Path | None = None) -> None:
         prompt = "Type the topic name to confirm:"
-        super().__init__(state, DeleteTopic(name), "Delete a topic", action="Delete", prompt=prompt)
+        change = DeleteTopic(name, backup_directory=backup_directory)
+        super().__init__(state, change, "Delete a topic", action="Delete", prompt=prompt)
         self._topic_name = name
 
     def format_plan(self, plan: ChangePlan) -> tuple[Line, ...]:
@@ -65,8 +98,23 @@ def _iter_deletion_lines(
     elif _has_recent_write(impact, now):
         yield (TextRun("▲ This topic was written to within the last minute.", Tone.BAD),)
     yield from warning_lines(plan)
-    if not plan.refusals:
+    if _has_backup(plan) and not plan.refusals:
+        yield from (line(safe(fact)) for fact in plan.facts)
+    elif not plan.refusals:
         yield line("The topic's definition will be saved, but its data will be lost.")
+    yield from _backup_hint(plan)
+
+
+def _has_backup(plan: ChangePlan) -> bool:
+    return any(definition.backup is not None for definition in plan.definitions)
+
+
+def _backup_hint(plan: ChangePlan) -> Iterator[Line]:
+    """Yield the line that names the key for a backup, where that key is of use."""
+    if _has_backup(plan):
+        yield line("Press ", TextRun("ctrl+s", Tone.KEY), " to change the backup directory.")
+    elif not plan.refusals and not is_served():
+        yield line("Press ", TextRun("ctrl+s", Tone.KEY), " to back up the records first.")
 
 
 def _describe_records(impact: TopicImpact, now: float) -> str:

@@ -44,6 +44,7 @@ def test_what_dies_with_a_topic() -> None:
         "The deletion targets topic ID AAAAAAAAAAAAAAAAAAAAAA",
         "▲ It is\\x1b read.",
         "The topic's definition will be saved, but its data will be lost.",
+        "Press ctrl+s to back up the records first.",
     ]
 
 
@@ -103,4 +104,7 @@ def test_what_became_of_it() -> None:
     queued = ChangeOutcome(OutcomeState.QUEUED, "It is queued.", notes=("Broker 2 is down.",))
     assert texts(outcome_lines(queued)) == ["It is queued.", "Broker 2 is down."]
     saved = ChangeOutcome(OutcomeState.DONE, "Deleted.", saved_to=(Path("/a"), Path("/b")))
-    assert texts(outcome_lines(saved)) == ["Deleted.", "Use :recreate TOPIC to restore them empty."]
+    assert texts(outcome_lines(saved)) == [
+        "Deleted.",
+        "Use :recreate TOPIC to restore them, empty unless they were backed up.",
+    ]

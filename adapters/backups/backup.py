@@ -1,0 +1,252 @@
+"""Takes a backup of one topic. It only reads from the cluster."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shutil
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import closing
+from pathlib import Path
+from typing import Final, TypeVar
+
+from ktui.adapters.backups.download import Download, reject_masked
+from ktui.adapters.backups.file_format import FORMAT_VERSION, SUFFIX, Header, PartitionRange, Trailer
+from ktui.adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
+from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
+from ktui.adapters.backups.retention import cleanup_policies
+from ktui.adapters.backups.verification import Progress
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.client.types import OffsetSpec, TopicDescription
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConfigError, GuardError
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dead_letters.masks import DeadLetterMasks
+from ktui.adapters.parsing.sizes import format_size
+from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.records.reading.budget import BandwidthLimiter
+from ktui.frozen import frozen
+
+T = TypeVar("T")
+FAILOVER_TIMEOUTS: Final = 6
+"""The number of request timeouts for which a backup or restore waits for a new leader."""
+_MAX_THROTTLE_S: Final = 600.0
+_POLL_INTERVAL_S: Final = 0.2
+_MAX_NAME_LENGTH: Final = 120
+
+
+@frozen
+class BackupOptions:
+    """The destination and limits of a backup."""
+
+    path: Path
+    timeout_s: float
+    mask_rules: tuple[MaskRule, ...] = ()
+    bytes_per_s: int | None = None
+    from_ms: int | None = None
+    checks_space: bool = True
+
+
+@frozen
+class BackupResult:
+    """A backup file that was written."""
+
+    path: Path
+    """The requested path, or one that ends in `.incomplete` if the backup has gaps."""
+    file_bytes: int
+    header: Header
+    trailer: Trailer
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether the file holds every committed record up to the high watermarks."""
+        return not self.trailer.gaps and not self.header.held_back
+
+
+def default_file_name(topic: str) -> str:
+    """Return a name such as `orders-20260131T120000Z.jsonl.gz`."""
+    if len(topic) > _MAX_NAME_LENGTH:
+        topic = f"{topic[:_MAX_NAME_LENGTH]}-{os.urandom(4).hex()}"
+    return f"{topic}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}{SUFFIX}"
+
+
+def backup_warnings(header: Header, trailer: Trailer) -> Iterator[str]:
+    """Yield a sentence for each thing that a backup lacks."""
+    if gaps := trailer.gaps:
+        more = f", and {len(gaps) - 1:,} more" if len(gaps) > 1 else ""
+        yield f"The backup has a gap in {gaps[0]}{more}."
+    if header.held_back:
+        yield f"The backup lacks the records behind an open transaction (up to {header.held_back:,})."
+    if errors := header.group_errors:
+        more = f", and {len(errors) - 1:,} more" if len(errors) > 1 else ""
+        yield f"The backup may lack groups, because some could not be read ({errors[0].rstrip('.')}{more})."
+    if header.configs is None:
+        yield "The backup lacks the topic's configs, because reading them requires DescribeConfigs on the topic."
+    yield from trailer.notes
+
+
+def check_destination(path: Path) -> None:
+    """Raise ConfigError unless a new file can be created at this path."""
+    if os.path.isdir(path):  # noqa: PTH112 - Path.is_dir raises for names that are too long
+        raise ConfigError(f"{path} is a directory. Specify a file, such as {path / f'backup{SUFFIX}'}.")
+    if os.path.lexists(path):
+        raise ConfigError(
+            f"{path} already exists, and a backup never overwrites a file. Choose another name."
+        )
+    if not os.access(path.parent, os.W_OK | os.X_OK):
+        raise ConfigError(f"Cannot write {path}: the directory does not exist or is not writable.")
+
+
+def check_topic(topic: TopicDescription, options: BackupOptions) -> None:
+    """Raise GuardError if the topic must not be backed up."""
+    if topic.is_internal or is_internal_name(topic.name):
+        raise GuardError("internal", f"{topic.name} is an internal Kafka topic, which could not be restored.")
+    reject_masked(DeadLetterMasks(options.mask_rules), topic.name)
+
+
+def check_space(directory: Path, topic_bytes: int) -> None:
+    """Raise ConfigError if the directory has less free space than the records take on their leaders."""
+    free = shutil.disk_usage(directory).free
+    if free < topic_bytes + RESERVED_BYTES:
+        raise ConfigError(
+            f"Not enough disk space: the backup may need {format_size(topic_bytes + RESERVED_BYTES)}, but "
+            f"{directory.absolute()} has {format_size(free)} free. Choose another directory or, if the records "
+            "compress well, run `ktui topic backup` with --skip-space-check."
+        )
+
+
+async def back_up_topic(
+    client: KafkaClient,
+    topic: TopicDescription,
+    options: BackupOptions,
+    *,
+    topic_bytes: int | None,
+    progress: Progress = lambda done, total: None,
+) -> BackupResult:
+    """Write a topic to a new file. Raises AdapterError, and then leaves no file behind.
+
+    `topic_bytes` is the size of the leader replicas, if it is known. `progress` counts offsets.
+    """
+    check_topic(topic, options)
+    check_destination(options.path)
+    retry = RetryPolicy(FAILOVER_TIMEOUTS * options.timeout_s, waits_for_leader=True)
+    reader = PartitionReader(client, topic, read_committed=True, max_throttle_s=_MAX_THROTTLE_S, retry=retry)
+    # The groups come before the end offsets, so that no restored group skips a record.
+    groups = await read_topic_groups(client, topic)
+    ranges, share = await _read_ranges(reader, options)
+    header = await _read_header(client, topic, ranges, groups)
+    reserved = RESERVED_BYTES if options.checks_space else 0
+    try:
+        if options.checks_space:
+            check_space(options.path.parent, round((topic_bytes or 0) * share))
+        with closing(BackupWriter(options.path, header, reserved_bytes=reserved)) as writer:
+            download = Download(reader, ranges, writer, DeadLetterMasks(options.mask_rules))
+            await download.run(BandwidthLimiter(options.bytes_per_s), retry.within_s, progress)
+            await _check_same_topic(client, topic)
+            trailer = download.trailer(
+                [*_scope_notes(options, groups), *await _compaction_notes(reader, header)]
+            )
+            path = _incomplete_path(options.path) if trailer.gaps else options.path
+            return BackupResult(path, await asyncio.to_thread(writer.finish, trailer, path), header, trailer)
+    except OSError as error:
+        raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
+
+
+async def _read_ranges(reader: PartitionReader, options: BackupOptions) -> tuple[list[PartitionRange], float]:
+    """Return the offsets to copy and their share of the topic, after waiting for open transactions to end."""
+    logs = _by_partition(await reader.ranges())
+    watermarks = [max(log.offsets.stop, log.held_back.stop) for log in logs]
+    ends = [log.offsets.stop for log in logs]
+    clock = asyncio.get_running_loop().time
+    deadline = clock() + options.timeout_s
+    while ends != watermarks and clock() < deadline:
+        await asyncio.sleep(_POLL_INTERVAL_S)
+        stable = _by_partition(await reader.list_offsets(reader.partitions, OffsetSpec.LATEST))
+        ends = [max(end, min(*limits)) for end, *limits in zip(ends, stable, watermarks, strict=True)]
+    starts = [log.offsets.start for log in logs]
+    all_offsets = sum(ends) - sum(starts)
+    if options.from_ms is not None:
+        found = _by_partition(await reader.list_offsets(reader.partitions, options.from_ms))
+        starts = [end if offset < 0 else min(offset, end) for offset, end in zip(found, ends, strict=True)]
+    return list(map(PartitionRange, starts, ends, watermarks)), (sum(ends) - sum(starts)) / max(
+        1, all_offsets
+    )
+
+
+def _by_partition(results: Mapping[int, T | AdapterError]) -> list[T]:
+    """Return the values in partition order, or raise the first error."""
+    values = []
+    for partition in sorted(results):
+        if isinstance(result := results[partition], AdapterError):
+            raise result
+        values.append(result)
+    return values
+
+
+async def _read_header(
+    client: KafkaClient, topic: TopicDescription, ranges: list[PartitionRange], groups: TopicGroups
+) -> Header:
+    try:
+        described = await client.on_any_broker(
+            ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs_all(link, topic.name)
+        )
+    except AuthorizationError:
+        own = inherited = None
+    else:
+        values = {key: one.value for key, one in sorted(described.items()) if one.value is not None}
+        own = {key: value for key, value in values.items() if described[key].source is ConfigSource.TOPIC}
+        inherited = {key: value for key, value in values.items() if key not in own}
+    return Header(
+        FORMAT_VERSION,
+        created_ms=time.time_ns() // 1_000_000,
+        cluster_id=(await client.metadata()).cluster_id,
+        topic=topic.name,
+        topic_id=topic_id_text(topic.id),
+        # A partition that is being reassigned has extra replicas.
+        replication_factor=min(len(partition.replicas) for partition in topic.partitions) or None,
+        configs=own,
+        inherited_configs=inherited,
+        partitions=ranges,
+        groups=dict(sorted(groups.offsets.items())),
+        group_errors=groups.errors,
+    )
+
+
+async def _check_same_topic(client: KafkaClient, topic: TopicDescription) -> None:
+    """Raise AdapterError if the topic was recreated. Before Kafka 3.1, a fetch cannot name the topic's ID."""
+    current = await client.describe_topic(topic.name)
+    if current is not None and current.id != topic.id:
+        raise AdapterError(f"{topic.name} was deleted and recreated during the backup.")
+
+
+def _scope_notes(options: BackupOptions, groups: TopicGroups) -> Iterator[str]:
+    if options.from_ms is not None:
+        yield f"The backup omits the records before {iso_utc(options.from_ms)}."
+    if groups.share_groups:
+        yield f"Share groups cannot be backed up: {', '.join(sorted(groups.share_groups))}."
+
+
+async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str]:
+    """Warn if compaction could have replaced a record with one that lies beyond the end of the backup."""
+    if "compact" not in cleanup_policies(header.effective_configs):
+        return []
+    ends = await reader.list_offsets(reader.partitions, OffsetSpec.LATEST)
+    if all(ends[index] == one.end for index, one in enumerate(header.partitions)):
+        return []
+    return ["The topic is compacted, so the backup may lack keys that were updated while it ran."]
+
+
+def _incomplete_path(path: Path) -> Path:
+    """Return an unused name that shows that the file has gaps."""
+    candidate, number = Path(f"{path}.incomplete"), 1
+    while os.path.lexists(candidate):
+        number += 1
+        candidate = Path(f"{path}.{number}.incomplete")
+    return candidate

@@ -1,0 +1,138 @@
+"""Copies the committed records of a topic into a backup file, and notes the offsets that could not be read."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter, deque
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from ktui.adapters.backups.file_format import Gap, PartitionRange, Trailer
+from ktui.adapters.backups.file_writer import BackupWriter
+from ktui.adapters.backups.verification import Progress
+from ktui.adapters.client.batches.compiled_reader import is_intact, iter_record_chunks
+from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError, GuardError, NoResponseError, ProtocolError
+from ktui.adapters.common.masking import Masks
+from ktui.adapters.records.reading.budget import BandwidthLimiter
+
+_PARTITIONS_PER_FETCH: Final = 16
+_PARTITION_BYTES: Final = 1 << 20
+_STALL_PAUSE_S: Final = 0.2
+_CODECS: Final = ("uncompressed", "gzip", "snappy", "lz4", "zstd")
+
+
+def reject_masked(masks: Masks, topic: str, headers: Sequence[tuple[str, bytes | None]] = ()) -> None:
+    """Raise GuardError if a mask applies to the topic, or to a dead-letter record with these headers."""
+    if any(masks.rules_for(topic, part, headers) for part in RecordPart):
+        raise GuardError(
+            "masked",
+            f"The profile masks records of {topic}, and a backup would reveal them. Use a profile without `masks`.",
+        )
+
+
+class Download:
+    """One pass over the offset ranges of a topic's partitions."""
+
+    def __init__(
+        self, reader: PartitionReader, ranges: Sequence[PartitionRange], writer: BackupWriter, masks: Masks
+    ) -> None:
+        self._reader = reader
+        self._writer = writer
+        self._masks = masks
+        self._positions = [one.start for one in ranges]
+        self._ends = [one.end for one in ranges]
+        self._counts = [0] * len(ranges)
+        self._source_bytes = [0] * len(ranges)
+        self._codec_bytes: Counter[int] = Counter({0: 0})
+        self._gaps: list[Gap] = []
+
+    async def run(self, limiter: BandwidthLimiter, stall_s: float, progress: Progress) -> None:
+        """Copy all records. Raises OSError, or AdapterError, also if nothing arrives for `stall_s`.
+
+        The partitions take turns, so that the oldest records of each are saved before retention reaches them.
+        """
+        clock, total = asyncio.get_running_loop().time, self._remaining()
+        queue = deque(index for index, end in enumerate(self._ends) if self._positions[index] < end)
+        deadline, partition_bytes = None, min(_PARTITION_BYTES, limiter.partition_bytes)
+        while queue:
+            await limiter.ready()
+            turn = [queue.popleft() for _ in range(min(len(queue), _PARTITIONS_PER_FETCH))]
+            offsets = {index: self._positions[index] for index in turn}
+            await self._store(
+                await self._reader.fetch_many(offsets, partition_bytes, limiter.fetch_bytes), limiter
+            )
+            # Partitions that did not fit into the response go first next time.
+            turn.sort(key=lambda index: self._positions[index] > offsets[index])
+            queue.extend(index for index in turn if self._positions[index] < self._ends[index])
+            progress(total - self._remaining(), total)
+            if any(self._positions[index] > offset for index, offset in offsets.items()):
+                deadline = None
+            elif clock() < (deadline := deadline or clock() + stall_s):
+                await asyncio.sleep(_STALL_PAUSE_S)  # A new leader's high watermark can lag briefly.
+            else:
+                where = f"offset {offsets[turn[0]]:,} of partition {turn[0]}"
+                raise NoResponseError(f"the broker returned no records for {where} within {stall_s:g}s")
+
+    def trailer(self, notes: list[str]) -> Trailer:
+        """Return the results of the pass."""
+        ((codec, _),) = self._codec_bytes.most_common(1)
+        return Trailer(self._counts, self._source_bytes, _CODECS[codec], self._gaps, notes)
+
+    def _remaining(self) -> int:
+        return sum(self._ends) - sum(self._positions)
+
+    async def _store(
+        self, results: Mapping[int, RecordSet | AdapterError], limiter: BandwidthLimiter
+    ) -> None:
+        for partition, result in results.items():
+            if isinstance(result, OffsetOutOfRangeError):
+                await self._skip_missing(partition)
+            elif isinstance(result, AdapterError):
+                raise result
+            else:
+                limiter.spend(result.header.end - result.header.start)
+                await asyncio.to_thread(self._write_record_set, partition, result)
+
+    async def _skip_missing(self, partition: int) -> None:
+        """Note the offsets that the partition no longer has, and continue after them."""
+        current = await self._reader.range_of(partition)
+        if current.offsets.start > self._positions[partition]:
+            self._add_gap(partition, current.offsets.start, "deleted during the backup")
+        else:
+            self._add_gap(partition, self._ends[partition], "the log was truncated during the backup")
+
+    def _write_record_set(self, partition: int, fetched: RecordSet) -> None:
+        for batch in fetched.visible:
+            if self._positions[partition] >= self._ends[partition]:
+                break
+            try:
+                self._write_batch(partition, fetched.data, batch)
+            except ProtocolError as error:
+                self._add_gap(partition, batch.last_offset + 1, str(error))
+            self._advance(partition, batch.last_offset + 1)
+        self._advance(partition, fetched.next_offset)
+
+    def _write_batch(self, partition: int, data: bytes, batch: RecordBatch) -> None:
+        """Write the records of a batch that are in range. Raises ProtocolError if the batch is corrupt."""
+        if not is_intact(data, batch):
+            raise ProtocolError("the batch's checksum does not match")
+        start, end = self._positions[partition], self._ends[partition]
+        for chunk in iter_record_chunks(data, batch):
+            records = [record for record in chunk if start <= record.offset < end]
+            for record in records if self._masks.rules else ():
+                reject_masked(self._masks, self._reader.topic.name, record.headers)
+            self._writer.write(partition, records)
+            self._counts[partition] += len(records)
+        self._source_bytes[partition] += batch.end - batch.start
+        self._codec_bytes[batch.codec] += batch.end - batch.start
+
+    def _add_gap(self, partition: int, end: int, reason: str) -> None:
+        start = self._positions[partition]
+        self._advance(partition, end)
+        self._gaps.append(Gap(partition, start, self._positions[partition], reason))
+
+    def _advance(self, partition: int, offset: int) -> None:
+        self._positions[partition] = min(self._ends[partition], max(self._positions[partition], offset))

@@ -1,0 +1,116 @@
+"""Writes a backup file, which gets its name only once it is finished and on disk."""
+
+from __future__ import annotations
+
+import errno
+import hashlib
+import os
+import shutil
+import tempfile
+import zlib
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from msgspec import json, structs
+
+from ktui.adapters.backups.file_format import (
+    MAX_LINE_BYTES,
+    NO_TIMESTAMP,
+    TRAILER_END,
+    Binary,
+    Header,
+    LastLine,
+    StoredRecord,
+    Trailer,
+    to_stored,
+)
+from ktui.adapters.client.batches.compiled_reader import RawRecord
+from ktui.adapters.common.atomic_file import rename_to_new
+from ktui.adapters.common.errors import NotSupportedError
+
+RESERVED_BYTES: Final = 64 << 20
+"""The space that a backup leaves free, because a broker may share the disk."""
+_GZIP_BITS: Final = zlib.MAX_WBITS | 16
+_FLUSH_BYTES: Final = 1 << 20
+_MAX_NAME_LENGTH: Final = 50
+
+
+class BackupWriter:
+    """A writer of one backup file, readable only by its owner. Its methods block, and raise OSError."""
+
+    def __init__(self, path: Path, header: Header, *, reserved_bytes: int = RESERVED_BYTES) -> None:
+        """Start a temporary file beside `path`. Call `close` in any case."""
+        self._encoder = json.Encoder()
+        self._buffer = bytearray(
+            _within_limit(self._encoder.encode(header), "the list of group offsets") + b"\n"
+        )
+        self._checksum = hashlib.sha256()
+        self._gzip = zlib.compressobj(zlib.Z_BEST_SPEED, wbits=_GZIP_BITS)
+        self._reserved_bytes = reserved_bytes
+        descriptor, name = tempfile.mkstemp(".partial", f"{path.name[:_MAX_NAME_LENGTH]}.", path.parent)
+        self._temporary = Path(name)
+        self._file = os.fdopen(descriptor, "wb")
+
+    def write(self, partition: int, records: Sequence[RawRecord]) -> None:
+        """Append records of one partition. Raises NotSupportedError if one is too large for a line."""
+        buffer, encode = self._buffer, self._encoder.encode
+        for record in records:
+            key, value, timestamp, headers = record.key, record.value, record.timestamp, record.headers
+            stored = StoredRecord(
+                partition,
+                record.offset,
+                None if timestamp == NO_TIMESTAMP else timestamp,
+                None if key is None else to_stored(key),
+                None if value is None else to_stored(value),
+                [_stored_header(*header) for header in headers] if headers else [],
+            )
+            line = encode(stored)
+            if len(line) >= MAX_LINE_BYTES:
+                # JSON escapes a control character with six bytes, so base64 can be shorter than text.
+                line = encode(structs.replace(stored, value=None if value is None else Binary(value)))
+                _within_limit(line, f"the record at offset {record.offset:,} of partition {partition}")
+            buffer += line
+            buffer += b"\n"
+            if len(buffer) >= _FLUSH_BYTES:
+                self._flush()
+
+    def finish(self, trailer: Trailer, path: Path) -> int:
+        """Write the last line, give the file its name and return its size. An existing file is never replaced."""
+        line = _within_limit(self._encoder.encode(LastLine(trailer, "")), "the list of gaps") + b"\n"
+        self._buffer += line.removesuffix(TRAILER_END)
+        self._flush()
+        self._file.write(self._gzip.compress(self._checksum.hexdigest().encode() + TRAILER_END))
+        self._file.write(self._gzip.flush())
+        self._file.flush()
+        os.fsync(self._file.fileno())
+        size = self._file.tell()
+        self._file.close()
+        rename_to_new(self._temporary, path)
+        return size
+
+    def close(self) -> None:
+        """Delete the file unless it was finished."""
+        with suppress(OSError):
+            self._temporary.unlink()
+        with suppress(OSError):
+            self._file.close()
+
+    def _flush(self) -> None:
+        if shutil.disk_usage(self._temporary).free < self._reserved_bytes:
+            raise OSError(errno.ENOSPC, f"less than {self._reserved_bytes >> 20} MiB of disk space is left")
+        self._checksum.update(self._buffer)
+        self._file.write(self._gzip.compress(self._buffer))
+        self._buffer.clear()
+
+
+def _stored_header(name: str, value: bytes | None) -> tuple[str | Binary, str | Binary | None]:
+    return to_stored(name.encode("utf-8", "surrogateescape")), None if value is None else to_stored(value)
+
+
+def _within_limit(line: bytes, content: str) -> bytes:
+    """Return the line, or raise NotSupportedError if a restore would refuse it."""
+    if len(line) >= MAX_LINE_BYTES:
+        raise NotSupportedError(f"{content} exceeds the limit of {MAX_LINE_BYTES >> 20} MiB per line")
+    return line

@@ -1,0 +1,24 @@
+"""Interprets the configs that decide when a topic deletes records."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+
+def cleanup_policies(configs: Mapping[str, str]) -> frozenset[str]:
+    """Return the items of `cleanup.policy`, which is `delete` by default."""
+    return frozenset(item.strip() for item in configs.get("cleanup.policy", "delete").split(","))
+
+
+def config_limit(configs: Mapping[str, str], key: str) -> int | None:
+    """Return a numeric limit, or None if it is unlimited or unknown."""
+    try:
+        limit = int(configs[key])
+    except (KeyError, ValueError):
+        return None
+    return limit if limit >= 0 else None
+
+
+def retention_limit(configs: Mapping[str, str], key: str) -> int | None:
+    """Return `retention.ms` or `retention.bytes`, or None if it is unlimited, unknown or has no effect."""
+    return config_limit(configs, key) if "delete" in cleanup_policies(configs) else None

@@ -1,0 +1,108 @@
+"""Produces the records of a verified backup, and translates the source's offsets into the target's."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from itertools import zip_longest
+from typing import Final, NamedTuple
+
+from ktui.adapters.backups.file_format import NO_TIMESTAMP, to_bytes, to_headers
+from ktui.adapters.backups.retention import config_limit
+from ktui.adapters.backups.verification import Progress, VerifiedBackup
+from ktui.adapters.client.batches.builder import BatchBuilder
+from ktui.adapters.client.producer import Producer, ProducerBatch
+from ktui.adapters.client.types import TopicDescription
+
+_BATCH_BYTES: Final = 512 << 10
+_FILL_RATIO: Final = 0.9
+"""The share of a size limit that a batch uses. It can grow if the broker compresses it."""
+
+
+class _MarkedBatch(NamedTuple):
+    """A batch, and the records in it that a group would read next."""
+
+    batch: ProducerBatch
+    marks: dict[int, int]
+    """The record's index in the batch, by the offset that was committed on the source."""
+
+
+class Upload:
+    """One pass over a backup that writes each record to its original partition, in order."""
+
+    def __init__(
+        self, backup: VerifiedBackup, topic: TopicDescription, configs: Mapping[str, str], ends: Sequence[int]
+    ) -> None:
+        """`configs` and `ends` are the target's effective configs and its end offsets."""
+        self.written = 0
+        """The number of acknowledged records."""
+        self.has_unacknowledged = False
+        """Whether records may have been stored without an acknowledgement."""
+        self.is_exact = True
+        """False if a broker acknowledged a batch without its offset. A translation can then be too low."""
+        self._total = backup.record_count
+        self._blocks = backup.read_records()
+        self._topic = topic
+        self._max_bytes = config_limit(configs, "max.message.bytes")
+        limits = filter(None, (_BATCH_BYTES, self._max_bytes, config_limit(configs, "segment.bytes")))
+        self._capacity = int(min(limits) * _FILL_RATIO)
+        self._ends = list(ends)
+        self._translated: dict[tuple[int, int], int] = {}
+        groups = backup.header.groups.values()
+        self._unmarked = [
+            sorted({offsets[index] for offsets in groups if index in offsets}, reverse=True)
+            for index in range(len(ends))
+        ]
+
+    async def run(self, producer: Producer, progress: Progress) -> None:
+        """Write all records, building the next batches while the previous ones are sent. Raises AdapterError."""
+        building = asyncio.ensure_future(asyncio.to_thread(self._build_batches))
+        try:
+            while (queues := await building) is not None:
+                building = asyncio.ensure_future(asyncio.to_thread(self._build_batches))
+                for turn in zip_longest(*queues):
+                    await self._send(producer, [marked for marked in turn if marked is not None])
+                progress(self.written, self._total)
+        finally:
+            building.cancel()
+
+    def translate(self, partition: int, committed: int) -> int:
+        """Return the new offset of the first record at or after a committed offset, or else the new end."""
+        return self._translated.get((partition, committed), self._ends[partition])
+
+    def _build_batches(self) -> list[list[_MarkedBatch]] | None:
+        """Turn the file's next block into a list of batches for each partition. Return None at the end."""
+        records = next(self._blocks, None)
+        if records is None:
+            return None
+        queues: defaultdict[int, list[_MarkedBatch]] = defaultdict(list)
+        for record in records:
+            queue, unmarked = queues[record.partition], self._unmarked[record.partition]
+            key, value = to_bytes(record.key), to_bytes(record.value)
+            headers = to_headers(record) if record.headers else ()
+            timestamp = NO_TIMESTAMP if record.timestamp is None else record.timestamp
+            while not queue or not queue[-1].batch.records.append(key, value, headers, timestamp):
+                batch = ProducerBatch(
+                    self._topic, record.partition, BatchBuilder(self._capacity), self._max_bytes
+                )
+                queue.append(_MarkedBatch(batch, {}))
+            while unmarked and unmarked[-1] <= record.offset:
+                queue[-1].marks[unmarked.pop()] = queue[-1].batch.records.count - 1
+        return list(queues.values())
+
+    async def _send(self, producer: Producer, turn: Sequence[_MarkedBatch]) -> None:
+        """Send one batch per partition. Each batch's own offset is used, because others may write in between."""
+        await producer.send([marked.batch for marked in turn])
+        for batch, marks in turn:
+            if batch.is_acknowledged:
+                self.is_exact &= batch.base_offset is not None
+                base = self._ends[batch.partition] if batch.base_offset is None else batch.base_offset
+                self._translated |= {(batch.partition, old): base + index for old, index in marks.items()}
+                self._ends[batch.partition] = base + batch.records.count
+                self.written += batch.records.count
+            else:
+                self.has_unacknowledged |= batch.may_be_stored
+        for batch, _ in turn:
+            if batch.error is not None:
+                raise batch.error

@@ -1,0 +1,214 @@
+"""Verifies a whole backup file, and measures what a restore must know about its records."""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import zlib
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import zip_longest
+from pathlib import Path
+from typing import Final, TypeAlias
+
+from msgspec import DecodeError, json
+
+from ktui.adapters.backups.file_format import (
+    FORMAT_VERSION,
+    TRAILER_END,
+    Header,
+    LastLine,
+    StoredRecord,
+    Trailer,
+    Version,
+    to_bytes,
+)
+from ktui.adapters.backups.file_reader import Block, DamagedBackupError, FileStamp, file_stamp, read_blocks
+from ktui.adapters.backups.retention import retention_limit
+from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
+from ktui.frozen import frozen
+
+Progress: TypeAlias = Callable[[int, int], None]
+"""A callback that receives the amount of work that is done, and the total."""
+_INVALID_JSON: Final = (DecodeError, UnicodeDecodeError, RecursionError)
+_RECORD_FRAMING_BYTES: Final = 10
+"""The usual size of a record's lengths, attributes and deltas in a batch."""
+_HEADER_FRAMING_BYTES: Final = 2
+_MAX_NAME_BYTES: Final = 2**15 - 1
+
+
+@dataclass(slots=True)
+class RecordStats:
+    """Measurements of a backup's records. Sizes are close to those of uncompressed batches."""
+
+    partition_bytes: list[int]
+    largest_bytes: int = 0
+    null_keys: int = 0
+    has_schema_ids: bool = False
+    oldest_ms: int | None = None
+    newest_ms: int | None = None
+    expired: int = 0
+    """The number of records that were already past the source's `retention.ms` when the backup began."""
+    oldest_unexpired_ms: int | None = None
+
+
+@frozen(eq=False)
+class VerifiedBackup:
+    """A backup file that has been read to its end and found intact."""
+
+    path: Path
+    stamp: FileStamp
+    header: Header
+    trailer: Trailer
+    sha256: str
+    stats: RecordStats
+    block_checksums: Sequence[int]
+
+    @property
+    def record_count(self) -> int:
+        return sum(self.trailer.records)
+
+    def read_records(self) -> Iterator[list[StoredRecord]]:
+        """Read the records again. Raises ConfigError instead of yielding any that differ from the verified ones."""
+        pairs = zip_longest(read_blocks(self.path), self.block_checksums)
+        for number, (block, checksum) in enumerate(pairs):
+            if block is None or zlib.crc32(block.lines) != checksum:
+                raise DamagedBackupError(self.path, "it has changed since it was verified")
+            if number:
+                yield block.split()[0]
+
+
+async def verify_backup(path: Path, progress: Progress = lambda done, total: None) -> VerifiedBackup:
+    """Read a whole backup on a worker thread. Raises ConfigError if it is unreadable, damaged or not a backup."""
+    verifier = await asyncio.to_thread(_Verifier, path)
+    while (position := await asyncio.to_thread(verifier.check_next_block)) is not None:
+        progress(position, verifier.stamp.size)
+    return verifier.result()
+
+
+class _Verifier:
+    """The state of one pass over a backup file. It works block by block, so that it can be cancelled."""
+
+    def __init__(self, path: Path) -> None:
+        self.stamp = file_stamp(path)
+        self._path = path
+        self._blocks = read_blocks(path)
+        first_line = next(self._blocks).lines
+        self._header = header = _parse_header(path, first_line)
+        self._sha256 = hashlib.sha256(first_line)
+        self._block_checksums = [zlib.crc32(first_line)]
+        self._next_offsets = [partition.start for partition in header.partitions]
+        self._counts = [0] * len(header.partitions)
+        self._stats = RecordStats([0] * len(header.partitions))
+        self._last_line: LastLine | None = None
+        retention_ms = retention_limit(header.effective_configs, "retention.ms")
+        self._expired_before_ms = 0 if retention_ms is None else header.created_ms - retention_ms
+
+    def check_next_block(self) -> int | None:
+        """Check one block and return the position in the file, or None at its end."""
+        block = next(self._blocks, None)
+        if block is None:
+            return None
+        if self._last_line is not None:
+            raise DamagedBackupError(self._path, "there is data after its trailer")
+        records = self._parse(block)
+        self._check_offsets(records)
+        self._measure_sizes(records)
+        self._measure_timestamps(records)
+        return block.position
+
+    def result(self) -> VerifiedBackup:
+        """Compare what was read with the header and the trailer."""
+        last, path, header = self._last_line, self._path, self._header
+        if last is None:
+            raise DamagedBackupError(path, "it is truncated")
+        if last.sha256 != self._sha256.hexdigest():
+            raise DamagedBackupError(path, "its checksum does not match")
+        if last.trailer.records != self._counts or len(last.trailer.source_bytes) != len(self._counts):
+            raise DamagedBackupError(path, "its record counts do not match")
+        if any(offset > one.end for offset, one in zip(self._next_offsets, header.partitions, strict=True)):
+            raise DamagedBackupError(path, "a record lies beyond the end of its partition")
+        return VerifiedBackup(
+            path, self.stamp, header, last.trailer, last.sha256, self._stats, self._block_checksums
+        )
+
+    def _parse(self, block: Block) -> list[StoredRecord]:
+        """Add a block to the checksums, keep its trailer and return its records."""
+        if not block.lines.endswith(b"\n"):
+            raise DamagedBackupError(self._path, "it is truncated")
+        try:
+            records, trailer = block.split()
+            self._last_line = json.decode(trailer, type=LastLine) if trailer else None
+        except _INVALID_JSON as error:
+            reason = f"a line after line {sum(self._counts) + 1:,} is invalid ({error})"
+            raise DamagedBackupError(self._path, reason) from None
+        unchecked = b"" if self._last_line is None else self._last_line.sha256.encode() + TRAILER_END
+        self._sha256.update(block.lines.removesuffix(unchecked))
+        self._block_checksums.append(zlib.crc32(block.lines))
+        return records
+
+    def _check_offsets(self, records: Sequence[StoredRecord]) -> None:
+        next_offsets, counts = self._next_offsets, self._counts
+        for record in records:
+            partition = record.partition
+            if partition >= len(counts) or record.offset < next_offsets[partition]:
+                reason = f"line {sum(counts) + 2:,} has an unexpected partition or offset"
+                raise DamagedBackupError(self._path, reason)
+            next_offsets[partition] = record.offset + 1
+            counts[partition] += 1
+
+    def _measure_sizes(self, records: Sequence[StoredRecord]) -> None:
+        stats = self._stats
+        for record in records:
+            key, value = to_bytes(record.key) or b"", to_bytes(record.value) or b""
+            size = _RECORD_FRAMING_BYTES + len(key) + len(value)
+            for name, data in record.headers:
+                size += _HEADER_FRAMING_BYTES + len(to_bytes(name) or b"") + len(to_bytes(data) or b"")
+                stats.has_schema_ids |= name in ID_HEADERS.values()
+            stats.partition_bytes[record.partition] += size
+            if size > stats.largest_bytes:
+                stats.largest_bytes = size
+            if record.key is None:
+                stats.null_keys += 1
+            if has_schema_prefix(value) or has_schema_prefix(key):
+                stats.has_schema_ids = True
+
+    def _measure_timestamps(self, records: Sequence[StoredRecord]) -> None:
+        stats = self._stats
+        times = [at for record in records if (at := record.timestamp) is not None and at >= 0]
+        unexpired = [at for at in times if at >= self._expired_before_ms]
+        stats.expired += len(times) - len(unexpired)
+        times += (at for at in (stats.oldest_ms, stats.newest_ms) if at is not None)
+        stats.oldest_ms, stats.newest_ms = min(times, default=None), max(times, default=None)
+        if stats.oldest_unexpired_ms is not None:
+            unexpired.append(stats.oldest_unexpired_ms)
+        stats.oldest_unexpired_ms = min(unexpired, default=None)
+
+
+def _parse_header(path: Path, line: bytes) -> Header:
+    """Parse the first line. Raises ConfigError if it is not the header of a known format."""
+    try:
+        version = json.decode(line, type=Version).ktui_backup
+    except _INVALID_JSON:
+        raise ConfigError(
+            f"{path} is not a ktui topic backup, or its first line is damaged. To load the output of "
+            "`ktui tail --json`, use `ktui produce --json`."
+        ) from None
+    if version != FORMAT_VERSION:
+        raise ConfigError(
+            f"{path} has backup format {version}, but this ktui reads only format {FORMAT_VERSION}. Upgrade ktui."
+        )
+    try:
+        header = json.decode(line, type=Header)
+    except _INVALID_JSON as error:
+        raise DamagedBackupError(path, f"its first line is invalid ({error})") from None
+    partitions = range(len(header.partitions))
+    for group, offsets in header.groups.items():
+        if (
+            len(group.encode()) > _MAX_NAME_BYTES
+            or not offsets
+            or any(one not in partitions for one in offsets)
+        ):
+            raise DamagedBackupError(path, "a group has an invalid name or partition")
+    return header

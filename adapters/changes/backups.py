@@ -1,0 +1,111 @@
+"""Backs up topics through an `AdminClient`. A deletion proceeds only if its backups are proven complete."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+
+from ktui.adapters.backups.backup import (
+    BackupOptions,
+    BackupResult,
+    back_up_topic,
+    backup_warnings,
+    check_space,
+    check_topic,
+    default_file_name,
+)
+from ktui.adapters.backups.verification import Progress, VerifiedBackup, verify_backup
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.operation import ApplyContext, PlanContext
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
+from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.client import all_values
+from ktui.adapters.client.types import OffsetSpec, TopicDescription
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError
+
+
+async def back_up_by_name(
+    admin: AdminClient, name: str, options: BackupOptions, progress: Progress, topic_id: bytes | None = None
+) -> BackupResult:
+    """Look up a topic and its size, and back it up. Raises AdapterError."""
+    topic = await require_topic(admin, name, topic_id)
+    size = unknown_to_none(await best_effort(admin.bytes_on_disk(topic)))
+    return await back_up_topic(admin.client, topic, options, topic_bytes=size, progress=progress)
+
+
+def plan_backup(
+    context: PlanContext, topic: TopicDescription, directory: Path, topic_bytes: int | None
+) -> tuple[BackupOptions, tuple[GuardRefusal, ...]]:
+    """Choose the backup's file, and return a refusal if the backup is already known to fail."""
+    path = directory.absolute() / default_file_name(topic.name)
+    options = BackupOptions(path, context.target.timeout_s, context.target.mask_rules)
+    try:
+        with _refusing_deletion(topic.name):
+            check_topic(topic, options)
+            existing = next(parent for parent in path.parents if parent.exists())
+            if not existing.is_dir() or not os.access(existing, os.W_OK | os.X_OK):
+                raise ConfigError(f"{existing} is not a writable directory.")
+            check_space(existing, topic_bytes or 0)
+    except GuardError as error:
+        return options, (GuardRefusal(GuardName.BACKUP, str(error)),)
+    return options, ()
+
+
+async def back_up_first(context: ApplyContext, changes: Sequence[DeleteTopic]) -> tuple[str, ...]:
+    """Take the planned backups and return notes about them. Raises GuardError unless all topics may be deleted."""
+    backups = [
+        (one, await _take_backup(context, one, one.backup)) for one in changes if one.backup is not None
+    ]
+    await gather_all(_check_unchanged(context, change, backup) for change, backup in backups)
+    return tuple(
+        note
+        for _, backup in backups
+        for note in (
+            f"Backed up {format_count(backup.record_count, 'record')} to {backup.path}",
+            *backup_warnings(backup.header, backup.trailer),
+        )
+    )
+
+
+async def _take_backup(context: ApplyContext, change: DeleteTopic, options: BackupOptions) -> VerifiedBackup:
+    def report(step: str, done: int, total: int) -> None:
+        context.report(ChangeProgress(ChangeStage.CHECKING, f"{step} {change.name}: {done / total:.0%}"))
+
+    with _refusing_deletion(change.name):
+        options.path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        result = await back_up_by_name(
+            context.admin, change.name, options, partial(report, "Backing up"), change.topic_id
+        )
+        if not result.is_complete or result.header.group_errors:
+            reason = next(backup_warnings(result.header, result.trailer))
+            raise AdapterError(f"{reason} The partial backup is {result.path}.")
+        return await verify_backup(result.path, partial(report, "Verifying the backup of"))
+
+
+async def _check_unchanged(context: ApplyContext, change: DeleteTopic, backup: VerifiedBackup) -> None:
+    with _refusing_deletion(change.name):
+        topic = await require_topic(context.admin, change.name, change.topic_id)
+        ends = all_values(await context.admin.client.list_offsets(topic.topic_partitions, OffsetSpec.LATEST))
+        if ends != {(topic.name, index): one.end for index, one in enumerate(backup.header.partitions)}:
+            raise AdapterError(
+                "Records were written or partitions were added since the backup began. Stop the producers, and "
+                f"try again. The outdated backup is {backup.path}."
+            )
+
+
+@contextmanager
+def _refusing_deletion(name: str) -> Iterator[None]:
+    """Turn any failure in the block into a refusal to delete the topic."""
+    try:
+        yield
+    except (AdapterError, OSError) as error:
+        raise GuardError(
+            GuardName.BACKUP, f"{name} was not deleted, because its backup failed: {error}"
+        ) from error

@@ -1,0 +1,206 @@
+"""Plans a restore: chooses the target's configs, and collects every reason to refuse or to warn."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from datetime import UTC
+from typing import Final
+
+from ktui.adapters.backups.backup import backup_warnings
+from ktui.adapters.backups.retention import cleanup_policies
+from ktui.adapters.backups.verification import VerifiedBackup
+from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.inherited_configs import read_new_topic_defaults
+from ktui.adapters.changes.operation import PlanContext
+from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
+from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
+from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.restores.request import (
+    CREATE_TIME,
+    LOG_APPEND_TIME,
+    TIMESTAMP_TYPE,
+    RestoreTarget,
+    RestoreTopic,
+)
+from ktui.adapters.changes.restores.target import (
+    find_conflicts,
+    read_topic_state,
+    require_inactive_group,
+    unusable_reason,
+)
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.min_isr import min_isr_strictness
+from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.parsing.sizes import format_size
+from ktui.adapters.parsing.timestamps import format_timestamp_ms
+
+_CREATE: Final = CreateTopicOperation()
+_UNKNOWN_CONFIG: Final = re.compile(r"Unknown topic config name: ([\w.]*\w)")
+_CREATE_REMEDIES: Final[Mapping[int, str]] = {
+    ErrorCode.INVALID_REPLICATION_FACTOR: " Restore with a lower --replication-factor.",
+    ErrorCode.INVALID_CONFIG: " Restore with --config to set another value.",
+}
+_MAX_NAMED_GROUPS: Final = 10
+
+
+class RestorePlanner:
+    """The planner of one restore. It reports objections as refusals, so that the user sees all of them at once."""
+
+    def __init__(self, context: PlanContext, change: RestoreTopic, backup: VerifiedBackup) -> None:
+        self._context = context
+        self._change = replace(change, state_folder=context.state_folder, connection=context.target)
+        self._backup = backup
+        self._header = backup.header
+        self._warnings = list(backup_warnings(backup.header, backup.trailer))
+        self._refusals: list[GuardRefusal] = []
+
+    async def plan(self) -> PlanDraft:
+        """Inspect the cluster and draft the restore."""
+        change, backup = self._change, self._backup
+        if backup.trailer.gaps and not change.allows_gaps:
+            self._refuse("The backup is incomplete. To restore the records that it has, use --allow-gaps.")
+        if backup.stats.has_schema_ids:
+            self._warnings.append(
+                "Records seem to contain schema IDs, which are valid only in the source's Schema Registry."
+            )
+        topic = await self._context.admin.topic(change.topic)
+        target = await (self._plan_new_topic() if topic is None else self._plan_existing_topic(topic))
+        await self._check_groups()
+        requests = (
+            ["CreateTopics"] * (topic is None) + ["Produce"] + ["OffsetCommit"] * bool(change.selected_groups)
+        )
+        return PlanDraft(
+            replace(change, target=target),
+            request=f"{', '.join(requests)}: {change.topic}, {format_count(backup.record_count, 'record')}",
+            undo="Delete the topic." if topic is None else "Delete the topic's records.",
+            facts=(*self._backup_facts(), *self._target_facts(target), *self._group_facts()),
+            warnings=tuple(self._warnings),
+            refusals=tuple(self._refusals),
+        )
+
+    async def _plan_existing_topic(self, topic: TopicDescription) -> RestoreTarget:
+        if is_internal_name(topic.name):  # The guards refuse it, and no remedy applies.
+            return RestoreTarget(None, topic.id)
+        change, state = self._change, await read_topic_state(self._context.admin, topic)
+        if reason := unusable_reason(state, len(self._header.partitions)):
+            self._refuse(reason)
+            return RestoreTarget(None, topic.id)
+        if differing := [key for key, value in self._overrides().items() if state.configs.get(key) != value]:
+            self._warnings.append(f"{topic.name} already exists, so it keeps its own {', '.join(differing)}.")
+        if change.replication_factor not in (None, len(topic.partitions[0].replicas)):
+            self._warnings.append(f"{topic.name} already exists, so it keeps its replication factor.")
+        await self._check_configs(state.configs, topic_exists=True)
+        return RestoreTarget(None, topic.id)
+
+    async def _plan_new_topic(self) -> RestoreTarget:
+        change, source = self._change, self._header.effective_configs
+        defaults = unknown_to_none(await best_effort(read_new_topic_defaults(self._context))) or {}
+        if not defaults:
+            self._warnings.append(
+                "The brokers' defaults could not be read. Retention is checked again once the topic exists, "
+                "before any record is written."
+            )
+        configs = self._overrides()
+        # The cleanup policy and timestamp type define what the records mean, so inherited values are kept too.
+        if "cleanup.policy" in source and cleanup_policies(source) != cleanup_policies(defaults):
+            configs.setdefault("cleanup.policy", source["cleanup.policy"])
+        timestamp_type = {**defaults, **source, **configs}.get(TIMESTAMP_TYPE)
+        if LOG_APPEND_TIME in (timestamp_type, defaults.get(TIMESTAMP_TYPE)):
+            configs[TIMESTAMP_TYPE] = CREATE_TIME
+        factor = change.replication_factor or self._header.replication_factor
+        create = CreateTopic(change.topic, len(self._header.partitions), factor, configs)
+        _CREATE.check(create)
+        try:
+            create = await self._without_unknown_configs(create)
+            await self._check_creation(create)
+        except AuthorizationError:
+            raise
+        except RequestError as error:
+            self._refuse(f"{error}{_CREATE_REMEDIES.get(error.code, '')}")
+        await self._check_configs({**defaults, **create.configs}, topic_exists=False)
+        return RestoreTarget(create, uses_append_time=timestamp_type == LOG_APPEND_TIME)
+
+    def _overrides(self) -> dict[str, str]:
+        """Return the backup's overrides and the user's. Replication throttles name the source's brokers."""
+        stored = (self._header.configs or {}).items()
+        kept = {key: value for key, value in stored if not key.endswith(".replication.throttled.replicas")}
+        return {**kept, **self._change.configs}
+
+    async def _without_unknown_configs(self, create: CreateTopic) -> CreateTopic:
+        """Have the controller validate the topic, and drop the backup's configs that this Kafka version lacks."""
+        while not self._context.target.is_read_only:
+            try:
+                await _CREATE.validate(self._context.admin, create, self._context.target.timeout_s)
+                break
+            except RequestError as error:
+                unknown = match[1] if (match := _UNKNOWN_CONFIG.search(str(error))) else ""
+                if unknown not in create.configs or unknown in self._change.configs:
+                    raise
+            self._warnings.append(f"{unknown} is not restored, because this cluster has no such config.")
+            create = replace(
+                create, configs={key: text for key, text in create.configs.items() if key != unknown}
+            )
+        return create
+
+    async def _check_creation(self, create: CreateTopic) -> None:
+        draft = await _CREATE.plan(self._context, create)
+        self._warnings += draft.warnings
+        assert draft.impact is not None
+        factor, min_isr = draft.impact.replication_factor, draft.impact.min_isr
+        if factor and min_isr and min_isr > factor and min_isr_strictness([self._context.identity.release]):
+            self._refuse(
+                f"Kafka would reject every write. Restore with --config min.insync.replicas={factor}."
+            )
+
+    async def _check_configs(self, configs: Mapping[str, str], *, topic_exists: bool) -> None:
+        for finding in await find_conflicts(self._change, configs):
+            message = finding.message(self._change, topic_exists=topic_exists)
+            (self._refuse if finding.is_blocking else self._warnings.append)(message)
+
+    async def _check_groups(self) -> None:
+        admin, topic = self._context.admin, self._change.topic
+        for name in self._change.selected_groups:
+            try:
+                group = await require_inactive_group(admin, name)
+            except RequestError as error:
+                self._refuse(str(error))
+                continue
+            if any(key[0] == topic for key in group.offsets):
+                self._warnings.append(f"The current offsets of {name} on {topic} will be replaced.")
+            self._warnings += await overwrite_warnings(admin, group, (topic,))
+
+    def _refuse(self, reason: str) -> None:
+        self._refusals.append(GuardRefusal(GuardName.RESTORE, reason))
+
+    def _backup_facts(self) -> Iterator[str]:
+        header, backup = self._header, self._backup
+        is_local = header.cluster_id == self._context.identity.cluster_id
+        cluster = "this cluster" if is_local else f"cluster {header.cluster_id or '(no ID)'}"
+        yield f"Backup    {header.topic} on {cluster}, {format_timestamp_ms(header.created_ms // 1000 * 1000, UTC)}"
+        size, partitions = format_size(sum(backup.stats.partition_bytes)), len(header.partitions)
+        yield f"Records   {backup.record_count:,} in {format_count(partitions, 'partition')}, {size}, verified"
+
+    def _target_facts(self, target: RestoreTarget) -> Iterator[str]:
+        if target.create is None:
+            yield f"Target    {self._change.topic}, which already exists"
+            return
+        factor = target.create.replication_factor or "from the cluster default"
+        yield f"Target    {self._change.topic}, a new topic with replication factor {factor}"
+        for key, value in target.create.configs.items():
+            is_temporary = key == TIMESTAMP_TYPE and target.uses_append_time
+            yield f"Config    {key}={value}" + (f", then {LOG_APPEND_TIME}" if is_temporary else "")
+
+    def _group_facts(self) -> Iterator[str]:
+        selected, groups = self._change.selected_groups, self._header.groups
+        for name in selected:
+            yield f"Group     {name}, {format_count(len(groups[name]), 'partition')}"
+        if skipped := [name for name in groups if name not in selected]:
+            names = ", ".join(skipped[:_MAX_NAMED_GROUPS]) + (", …" if skipped[_MAX_NAMED_GROUPS:] else "")
+            yield f"Skipped   {format_count(len(skipped), 'group')}: {names} (see --group and --all-groups)"

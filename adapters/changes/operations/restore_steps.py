@@ -1,0 +1,189 @@
+"""Applies a planned restore: creates the topic, writes the records, and then commits the groups' offsets."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
+
+from ktui.adapters.backups.backup import FAILOVER_TIMEOUTS
+from ktui.adapters.backups.upload import Upload
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
+from ktui.adapters.changes.groups.offsets_file import format_offsets_csv
+from ktui.adapters.changes.groups.reset_change import PlannedOffset, ResetOffsets, ResetTarget
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.operations.alter_config import AlterConfig, AlterConfigOperation
+from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
+from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
+from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.restores.request import LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
+from ktui.adapters.changes.restores.target import (
+    TopicState,
+    find_conflicts,
+    read_ranges,
+    read_topic_state,
+    unusable_reason,
+)
+from ktui.adapters.changes.shell import format_ktui_command
+from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, GuardError
+from ktui.adapters.common.shell_words import Positional
+
+
+class RestoreRun:
+    """One application of a restore plan. Once the cluster has changed, a failure is an outcome, not an error."""
+
+    def __init__(self, context: ApplyContext, plan: ChangePlan, change: RestoreTopic) -> None:
+        assert change.backup is not None
+        assert change.target is not None
+        self._context = context
+        self._plan = plan
+        self._change = change
+        self._backup = change.backup
+        self._target = change.target
+        self._name = change.topic
+
+    async def run(self) -> ChangeEvidence:
+        """Run all steps. Raises AdapterError only if nothing was changed."""
+        if self._target.create is None:
+            topic = await require_topic(self._context.admin, self._name, self._target.topic_id)
+            return await self._fill(await self._checked_state(topic))
+        created = await CreateTopicOperation().apply(self._context, self._plan, self._target.create)
+        if not created.is_seen or not created.is_whole or created.topic is None:
+            return replace(created, is_whole=False, notes=(*created.notes, "No records were restored."))
+        try:
+            state = await self._checked_state(created.topic)
+        except AdapterError as error:
+            text = f"Created {self._name}, but restored no records: {error}"
+            notes = (self._append_time_advice(),) if self._target.uses_append_time else ()
+            return acknowledged_evidence(text, is_whole=False, notes=notes)
+        return await self._fill(state)
+
+    async def _checked_state(self, topic: TopicDescription) -> TopicState:
+        """Check the real topic just before writing, because the plan could only predict its configs."""
+        patience = self._context.patience
+        deadline = patience.deadline()
+        while True:
+            try:
+                state = await read_topic_state(self._context.admin, topic)
+                break
+            except AdapterError as error:  # Some brokers may not know a new topic yet.
+                if isinstance(error, AuthorizationError) or not await patience.pause(deadline):
+                    raise
+        if self._target.create is not None:
+            # A producer that was waiting for the topic is reported at the end, like any other.
+            state = state._replace(ranges=[replace(offsets, first=0, end=0) for offsets in state.ranges])
+        if reason := unusable_reason(state, len(self._backup.header.partitions)):
+            raise GuardError(GuardName.RESTORE, reason)
+        for finding in await find_conflicts(self._change, state.configs):
+            if finding.is_blocking:
+                raise GuardError(GuardName.RESTORE, finding.message(self._change, topic_exists=True))
+        return state
+
+    async def _fill(self, state: TopicState) -> ChangeEvidence:
+        """Write the records and, only if all were acknowledged, finish the topic and its groups."""
+        context, total = self._context, format_count(self._backup.record_count, "record")
+        upload = Upload(self._backup, state.topic, state.configs, [offsets.end for offsets in state.ranges])
+        retry_s = FAILOVER_TIMEOUTS * context.timeout_s
+        producer = Producer(context.admin.client, timeout_s=context.timeout_s, retry_s=retry_s)
+        context.report_waiting(f"Restoring {total}.")
+        try:
+            await upload.run(
+                producer, lambda done, _: context.report_waiting(f"Restored {done:,} of {total}.")
+            )
+        except AdapterError as error:
+            is_changed = self._target.create is not None or upload.written > 0
+            if not is_changed and not upload.has_unacknowledged:
+                raise
+            text = f"The restore of {self._name} stopped with {upload.written:,} of {total} acknowledged: {error}"
+            advice = "No group offsets were restored. Delete the topic, and then restore again."
+            if not is_changed:
+                return ChangeEvidence(f"{text.rstrip('.')}.", False, unknown=advice)
+            return acknowledged_evidence(text, is_whole=False, notes=(advice,))
+        notes = await self._offset_notes(state, upload)
+        failures = await self._restore_append_time() if self._target.uses_append_time else []
+        restored, group_failures = await self._restore_groups(upload)
+        groups = f", and the offsets of {format_count(restored, 'group')}" if restored else ""
+        return acknowledged_evidence(
+            f"Restored {total} to {self._name}{groups}.",
+            is_whole=not failures and not group_failures,
+            notes=(*failures, *group_failures, *notes),
+        )
+
+    async def _offset_notes(self, before: TopicState, upload: Upload) -> list[str]:
+        """Compare the topic's offsets with what was written."""
+        after = await best_effort(
+            read_ranges(self._context.admin, before.topic), within_s=self._context.timeout_s
+        )
+        if after is UNKNOWN:
+            return [f"Could not check whether another producer wrote to {self._name} during the restore."]
+        notes, start = [], sum(offsets.end for offsets in before.ranges)
+        if (foreign := sum(offsets.end for offsets in after) - start - upload.written) > 0:
+            notes.append(
+                f"Another producer wrote up to {format_count(foreign, 'record')} to {self._name} during the "
+                "restore. Restored groups may skip those, but skip no restored record"
+                + ("." if upload.is_exact else ", and may read some again.")
+            )
+        if (deleted := sum(offsets.first for offsets in after) - start) > 0:
+            notes.append(f"Kafka has already deleted the oldest {format_count(deleted, 'record')}.")
+        return notes
+
+    async def _restore_append_time(self) -> list[str]:
+        """Switch the topic to LogAppendTime, and return the messages of a failure."""
+        change = AlterConfig(ConfigOwner.topic(self._name), {TIMESTAMP_TYPE: LOG_APPEND_TIME})
+        try:
+            evidence = await AlterConfigOperation().apply(self._context, self._plan, change)
+        except AdapterError as error:
+            return [str(error), self._append_time_advice()]
+        return [] if evidence.is_seen else [*evidence.sentences, self._append_time_advice()]
+
+    def _append_time_advice(self) -> str:
+        command = self._change.config_command(f"{TIMESTAMP_TYPE}={LOG_APPEND_TIME}")
+        return f"Once the records are restored, run `{command}`."
+
+    async def _restore_groups(self, upload: Upload) -> tuple[int, list[str]]:
+        """Commit the translated offsets. Return the number of restored groups, and a message for each other."""
+        groups, failures = self._change.selected_groups, []
+        for group in groups:
+            stored = self._backup.header.groups[group]
+            offsets = {(self._name, index): upload.translate(index, old) for index, old in stored.items()}
+            if reason := await self._commit(group, offsets):
+                advice = await asyncio.to_thread(self._save_offsets, group, offsets)
+                failures.append(f"Group {group} was not restored: {reason.rstrip('.')}. {advice}")
+        return len(groups) - len(failures), failures
+
+    async def _commit(self, group: str, offsets: Mapping[TopicPartition, int]) -> str | None:
+        """Commit a group's offsets and read them back. Return the reason for a failure, or None."""
+        operation = ResetOffsetsOperation()
+        moves = tuple(PlannedOffset(*key, None, offset) for key, offset in offsets.items())
+        change = ResetOffsets(group, ResetTarget.FILE, moves=moves)
+        # The coordinator may be failing over, or a new cluster may have to create its offsets topic first.
+        context = replace(self._context, timeout_s=FAILOVER_TIMEOUTS * self._context.timeout_s)
+        try:
+            evidence = await operation.apply(context, self._plan, change)
+        except AdapterError as error:
+            return str(error)
+        if not evidence.is_seen or not evidence.is_whole:
+            return " ".join(evidence.sentences)
+        proof = Proof(True, partial(operation.has_taken_effect, context.admin, change))
+        return None if await self._context.wait_for_proof(proof) else "its new offsets could not be read back"
+
+    def _save_offsets(self, group: str, offsets: Mapping[TopicPartition, int]) -> str:
+        """Save offsets that were not committed, and return the advice on how to commit them later."""
+        text = format_offsets_csv({group: offsets})
+        path = self._change.state_folder / f"restored-offsets-{time.time_ns()}.csv"
+        try:
+            write_atomically(path, text.encode(), mode=0o600)
+        except OSError as error:
+            return f"Its offsets could not be saved ({error.strerror}). They are: {' '.join(text.split())}"
+        words = ("group", "reset", Positional(group), "--from-file", str(path), "--execute")
+        command = format_ktui_command(words, self._change.connection)
+        return f"To commit its translated offsets, run `{command}`."

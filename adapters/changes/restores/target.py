@@ -1,0 +1,72 @@
+"""Inspects the topic and the groups that a restore would change."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.groups.coordinators import (
+    CurrentGroup,
+    fetch_group_or_new,
+    reject_active_group,
+    reject_share_group,
+)
+from ktui.adapters.changes.restores.checks import Finding, check_target
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.client.client import all_values
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import OffsetRange, TopicDescription
+
+
+class TopicState(NamedTuple):
+    """An existing topic's effective configs, and the offsets of each partition."""
+
+    topic: TopicDescription
+    configs: Mapping[str, str]
+    ranges: list[OffsetRange]
+
+
+async def read_ranges(admin: AdminClient, topic: TopicDescription) -> list[OffsetRange]:
+    """Return the offsets of every partition, in order. Raises AdapterError if any is unknown."""
+    ranges = all_values(await admin.client.offset_ranges(topic.topic_partitions, LeaderMap([topic])))
+    return [ranges[key] for key in sorted(ranges)]
+
+
+async def read_topic_state(admin: AdminClient, topic: TopicDescription) -> TopicState:
+    """Read a topic's configs and offsets. Raises AdapterError."""
+    described = await read_configs(admin, ConfigOwner.topic(topic.name))
+    configs = {key: config.value for key, config in described.items() if config.value is not None}
+    return TopicState(topic, configs, await read_ranges(admin, topic))
+
+
+def unusable_reason(state: TopicState, partitions: int) -> str | None:
+    """Return why an existing topic cannot take a backup with this many partitions, or None if it can."""
+    name, remedy = state.topic.name, "Restore under another name (--as), or delete the topic first."
+    if any(offsets.first < offsets.end for offsets in state.ranges):
+        return f"Topic {name} already exists and is not empty. {remedy}"
+    if len(state.ranges) != partitions:
+        count = format_count(len(state.ranges), "partition")
+        return f"Topic {name} already exists with {count}, but the backup has {partitions:,}. {remedy}"
+    return None
+
+
+async def find_conflicts(change: RestoreTopic, configs: Mapping[str, str]) -> list[Finding]:
+    """Check the backup against a target's effective configs, as of now."""
+    assert change.backup is not None
+    now_ms, is_explicit = time.time_ns() // 1_000_000, "cleanup.policy" in change.configs
+    return await asyncio.to_thread(
+        check_target, change.backup, configs, now_ms, allows_compaction=is_explicit
+    )
+
+
+async def require_inactive_group(admin: AdminClient, name: str) -> CurrentGroup:
+    """Describe a group, which may be new. Raises RequestError if its offsets cannot be committed."""
+    group, prefix = await fetch_group_or_new(admin, name), f"Cannot restore group {name}"
+    reject_share_group(group, prefix)
+    reject_active_group(group, prefix)
+    return group

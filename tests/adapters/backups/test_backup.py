@@ -1,0 +1,151 @@
+"""Backups under the faults that real brokers and disks do not produce on demand."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import os
+import shutil
+from collections.abc import Callable
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from ktui.adapters.backups import backup, file_writer
+from ktui.adapters.backups.backup import BackupOptions, BackupResult, back_up_topic
+from ktui.adapters.backups.file_format import to_bytes
+from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.common.errors import ConfigError, GuardError, NotSupportedError
+from ktui.adapters.common.masking import MaskRule
+from tests.support.clusters.log_cluster import LogCluster
+
+
+@pytest.fixture
+def cluster(monkeypatch: pytest.MonkeyPatch) -> LogCluster:
+    monkeypatch.setattr(backup, "describe_topic_configs_all", AsyncMock(return_value={}))
+    made = LogCluster()
+    (log,) = made.create("orders")
+    for value in (b"a", b"b", b"c"):
+        log.append([(None, value)])
+    return made
+
+
+@pytest.fixture
+def path(tmp_path: Path) -> Path:
+    (tmp_path / "backups").mkdir()
+    return tmp_path / "backups" / "orders.gz"
+
+
+async def take(
+    cluster: LogCluster, path: Path, progress: Callable[[], Any] = lambda: None, size: int = 0, **options: Any
+) -> BackupResult:
+    topic = await cluster.client.describe_topic("orders")
+    assert topic is not None
+    return await back_up_topic(
+        cluster.client,
+        topic,
+        BackupOptions(path, 0.5, **options),
+        topic_bytes=size,
+        progress=lambda *_: progress(),
+    )
+
+
+async def values(result: BackupResult) -> list[bytes | None]:
+    return [
+        to_bytes(one.value) for block in (await verify_backup(result.path)).read_records() for one in block
+    ]
+
+
+def files(path: Path) -> list[str]:
+    return [one.name for one in path.parent.iterdir()]
+
+
+async def test_many_partitions_and_a_compacted_end(cluster: LogCluster, path: Path) -> None:
+    for index, log in enumerate(cluster.create("orders", 40)):
+        log.append([(None, bytes([index]))])
+        log.append_gap(5)
+    result = await take(cluster, path)
+    assert (result.is_complete, result.trailer.records) == (True, [1] * 40)
+    assert (files(path), result.path.stat().st_mode & 0o777) == ([path.name], 0o600)
+
+
+async def test_groups_that_cannot_be_listed_are_not_taken_for_none(cluster: LogCluster, path: Path) -> None:
+    assert len((await take(cluster, path)).header.group_errors) == 2
+
+
+async def test_a_corrupt_batch_is_a_gap(cluster: LogCluster, path: Path) -> None:
+    batches = cluster.topics["orders"][0].batches
+    batches[1] = batches[1]._replace(data=batches[1].data[:-2] + b"x\0")
+    result = await take(cluster, path)
+    assert [(gap.start, gap.end) for gap in result.trailer.gaps] == [(1, 2)]
+    assert (await values(result), files(path)) == ([b"a", b"c"], ["orders.gz.incomplete"])
+
+
+async def test_a_transaction_that_ends_soon_is_awaited(cluster: LogCluster, path: Path) -> None:
+    (log,) = cluster.topics["orders"]
+    log.begin_transaction(value=b"d")
+    asyncio.get_running_loop().call_later(0.1, lambda: log.end_transaction(commit=True))
+    result = await take(cluster, path)
+    assert (result.is_complete, (await values(result))[-1]) == (True, b"d")
+
+
+async def test_free_space_is_checked_before_reading(cluster: LogCluster, path: Path) -> None:
+    with pytest.raises(ConfigError, match="--skip-space-check"):
+        await take(cluster, path, size=1 << 60)
+    assert (cluster.fetches, files(path)) == ([], [])
+    assert (await take(cluster, path, size=1 << 60, checks_space=False)).is_complete
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        (shutil, "disk_usage", lambda _: SimpleNamespace(free=1)),
+        (os, "fsync", Mock(side_effect=OSError(errno.ENOSPC, "No space left on device"))),
+    ],
+)
+async def test_a_full_disk_leaves_no_file(
+    cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch, fault: tuple[Any, str, Any]
+) -> None:
+    with pytest.raises(ConfigError, match="space"):
+        await take(cluster, path, lambda: monkeypatch.setattr(*fault))
+    assert files(path) == []
+
+
+async def test_cancelling_leaves_no_file(cluster: LogCluster, path: Path) -> None:
+    task = asyncio.create_task(take(cluster, path))
+    cluster.on_next_fetch = Mock(side_effect=task.cancel)
+    await asyncio.wait([task])
+    assert (task.cancelled(), files(path)) == (True, [])
+
+
+@pytest.mark.parametrize("has_hard_links", [True, False])
+async def test_a_file_that_appears_meanwhile_is_kept(
+    cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch, has_hard_links: bool
+) -> None:
+    if not has_hard_links:
+        monkeypatch.setattr(os, "link", Mock(side_effect=PermissionError))
+    with pytest.raises(ConfigError, match="exists"):
+        await take(cluster, path, lambda: path.write_text("theirs"))
+    assert (await asyncio.to_thread(path.read_text), files(path)) == ("theirs", [path.name])
+    assert await values(await take(cluster, path.with_name("other"))) == [b"a", b"b", b"c"]
+
+
+async def test_a_masked_topic_is_refused(cluster: LogCluster, path: Path) -> None:
+    with pytest.raises(GuardError, match="masks"):
+        await take(cluster, path, mask_rules=(MaskRule("ORD*", ".card"),))
+    assert files(path) == []
+
+
+async def test_no_line_is_written_that_could_not_be_read(
+    cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(file_writer, "MAX_LINE_BYTES", 3_000)
+    cluster.topics["orders"][0].append([(None, bytes(2_000))])
+    assert (await values(await take(cluster, path)))[-1] == bytes(2_000)
+    cluster.topics["orders"][0].append([(None, bytes(3_000))])
+    with pytest.raises(NotSupportedError, match="offset 4"):
+        await take(cluster, path.with_name("other"))
+    assert files(path) == [path.name]

@@ -1,0 +1,57 @@
+"""The dialog that shows the progress of long work that changes nothing, and lets the user cancel it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import Final, TypeVar
+
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.dialogs.host import DialogHost
+from ktui.tui.text.formats import percent
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.forms.confirm import Notice
+from ktui.widgets.text.cells import line
+
+T = TypeVar("T")
+_REDRAW_INTERVAL_S: Final = 0.2
+
+
+class _ProgressDialog(Notice):
+    """A notice that shows a percentage, and closes when `is_done` returns True."""
+
+    def __init__(self, title: str, text: str, is_done: Callable[[], bool]) -> None:
+        self._status = self._drawn_status = "Starting…"
+        super().__init__(title, safe(text), (line(self._status),))
+        self._is_done = is_done
+
+    def on_mount(self) -> None:
+        self._close.set_label("Cancel")
+        self.set_interval(_REDRAW_INTERVAL_S, self._poll)
+
+    def report(self, done: int, total: int) -> None:
+        """Store the progress. Any thread may call this."""
+        self._status = f"{percent(done, total)} done"
+
+    def _poll(self) -> None:
+        if self._is_done() and self.is_active:
+            self.action_leave()
+        elif self._status != self._drawn_status:
+            self._drawn_status = self._status
+            self.set_details((line(self._drawn_status),))
+
+
+async def run_with_progress(
+    app: DialogHost, title: str, text: str, start: Callable[[Callable[[int, int], None]], Awaitable[T]]
+) -> T:
+    """Await `start(report)` behind a progress dialog. Raises AdapterError if the user cancels the work."""
+    work: asyncio.Future[T]
+    dialog = _ProgressDialog(title, text, lambda: work.done())
+    work = asyncio.ensure_future(start(dialog.report))
+    try:
+        await app.push_screen_wait(dialog)
+        if not work.done():
+            raise AdapterError("Cancelled.")
+        return work.result()
+    finally:
+        work.cancel()

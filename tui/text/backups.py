@@ -1,0 +1,21 @@
+"""The messages about a topic backup that the console and the command line share."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ktui.tui.text.formats import counted, size_with_unit
+
+if TYPE_CHECKING:
+    from ktui.adapters.backups.backup import BackupResult
+
+
+def backup_summary(result: BackupResult) -> str:
+    """Return a sentence that says what was written, and where."""
+    records, groups = (
+        counted(sum(result.trailer.records), "record"),
+        counted(len(result.header.groups), "group"),
+    )
+    verb = "Backed up" if result.is_complete else "Incomplete backup of"
+    size = size_with_unit(result.file_bytes)
+    return f"{verb} {result.header.topic}: {records} and {groups} in {result.path} ({size})."
