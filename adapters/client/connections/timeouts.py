@@ -35,9 +35,9 @@ async def sliding_timeout(deadline: Callable[[], float]) -> AsyncIterator[None]:
         nonlocal timer
         now = loop.time()
         if (due := deadline()) > now:
-            timer = loop.call_at(due, check)
+            timer = loop.call_at(due, check)  # noqa: F821
         elif may_defer and now - timer.when() > _PAUSE_S:
-            timer = loop.call_later(_PAUSE_S, check, False)  # The response may be waiting in the socket.
+            timer = loop.call_later(_PAUSE_S, check, False)  # The response may be waiting in the socket.  # noqa: F821
         else:
             limit.reschedule(now)
 
@@ -47,6 +47,8 @@ async def sliding_timeout(deadline: Callable[[], float]) -> AsyncIterator[None]:
             yield
         finally:
             timer.cancel()
+            # `check` refers to itself, which would keep the task and its result alive until a garbage collection.
+            del check
 
 
 class ResponseDeadline:
