@@ -5,11 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, TypeVar
 
+from ktui.adapters.common.formats import format_throughput
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
-
-_UNIT_FACTOR: Final = 1_000
-_UNITS: Final = ("B", "kB", "MB", "GB", "TB")
 
 
 @method_aliases(word="option_name")
@@ -71,10 +69,7 @@ def value_text(key: str, value: float | None) -> str:
     limit = BY_KEY.get(key)
     if limit is None or limit.unit:
         return f"{_format_number(value)}{limit.unit if limit else ''}"
-    power = 0
-    while value >= _UNIT_FACTOR and power < len(_UNITS) - 1:
-        value, power = value / _UNIT_FACTOR, power + 1
-    return f"{_format_number(value)} {_UNITS[power]}/s"
+    return format_throughput(value, is_exact=True)
 
 
 def _format_number(value: float) -> str:

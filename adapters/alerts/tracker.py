@@ -9,6 +9,7 @@ from typing import Any, Final, NamedTuple
 from uuid import uuid4
 
 from ktui.adapters.alerts.model import Alert, Sighting
+from ktui.adapters.common.formats import plural
 from ktui.adapters.problems.model import Severity
 from ktui.aliases import method_aliases
 
@@ -396,7 +397,7 @@ def _summary_sighting(kind: str, covered: Sequence[Sighting]) -> Sighting:
         Severity.RED if any(sighting.severity is Severity.RED for sighting in covered) else Severity.AMBER
     )
     annotations = {
-        "summary": f"{len(covered):,} more {kind} problem{'' if len(covered) == 1 else 's'}",
+        "summary": f"{len(covered):,} more {kind} {plural(len(covered), 'problem')}",
         "description": f"At most {MAX_ALERTS_PER_KIND} alerts fire per kind and severity. "
         "The ktui_problem metric lists all "
         "problems.",

@@ -17,6 +17,7 @@ from ktui.adapters.common.errors import (
     GuardError,
     WrongClusterError,
 )
+from ktui.adapters.common.formats import first_few
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -125,7 +126,7 @@ class ChangeGuard:
         for pattern in self.protected_topics:
             missed = [name for name in unprotected if matches_as_regex(pattern, name)]
             if missed:
-                names = missed[0] + (f" and {len(missed) - 1:,} more" if len(missed) > 1 else "")
+                names = first_few(missed, 1)
                 yield (
                     f"The pattern {pattern!r} does not protect {names}: protected_topics accepts the "
                     "wildcards * and ?, not regular expressions. Correct the profile if this change should "

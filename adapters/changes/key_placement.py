@@ -12,9 +12,9 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.dead_letters.targets import best_fit, sampled_keys
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.dead_letters.topic_log import TopicLog
 from ktui.adapters.records.partitioning.learner import PartitionerFit
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
@@ -64,7 +64,7 @@ class KeyPlacement:
                     "If they do not, set --partitioner."
                 )
             return
-        sampled = format_count(len(self.samples), "sampled key")
+        sampled = counted(len(self.samples), "sampled key")
         if requested == AUTO and self.fit is not None and not self.fit.is_certain:
             yield f"{name} has too few keys to identify its partitioner ({sampled}). Assuming {partitioner}."
         missed = sum(self._partition(partitioner, key) != found for key, found in self.samples.items())

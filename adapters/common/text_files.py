@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import format_limit
 
 UTF_8_BOM: Final = codecs.BOM_UTF8
 """The byte-order mark that Notepad and Excel put at the start of UTF-8 files."""
@@ -47,7 +48,7 @@ def read_bytes(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
     except (ValueError, RuntimeError):
         raise ConfigError(f"{str(path)!r} is not a valid file name") from None
     if len(data) > largest:
-        raise ConfigError(f"{path} exceeds the size limit of {_format_size(largest)}")
+        raise ConfigError(f"{path} exceeds the size limit of {format_limit(largest)}")
     return data
 
 
@@ -99,8 +100,3 @@ def is_utf_16(beginning: bytes) -> bool:
         return True
     first = beginning[:64]
     return len(first) > 1 and max(first[::2].count(0), first[1::2].count(0)) * 4 > len(first)
-
-
-def _format_size(count: int) -> str:
-    """Format a byte count in whole MiB or KiB."""
-    return f"{count >> 20} MiB" if count >= 1 << 20 else f"{count >> 10} KiB"

@@ -14,6 +14,7 @@ from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, 
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError
+from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.common.steps import StepTimer
 from ktui.adapters.records.reading.partition_cursor import format_partitions
 from ktui.adapters.records.reading.record_stream import DECODED_BYTES, RecordStream
@@ -173,7 +174,7 @@ class TopicLog:
         for partition, reason in sorted(self.faults.items()):
             by_reason.setdefault(reason, []).append(str(partition))
         unread = (
-            f"Partition{'s' if len(partitions) > 1 else ''} {', '.join(partitions)} of {self.name} "
+            f"{plural(len(partitions), 'Partition')} {', '.join(partitions)} of {self.name} "
             f"could not be read to the end: {reason.rstrip('.')}."
             for reason, partitions in by_reason.items()
         )
@@ -189,7 +190,7 @@ class TopicLog:
             count = sum(map(len, self.held_back.values()))
             yield (
                 f"{format_partitions(sorted(self.held_back))} of {self.name} could not be read to the end: an open "
-                f"transaction holds back {count:,} offset{'s' if count > 1 else ''}. Try again after the "
+                f"transaction holds back {counted(count, 'offset')}. Try again after the "
                 "transaction ends."
             )
 

@@ -1,4 +1,4 @@
-"""Parses sizes such as `500M` and `1.5 GB` (powers of 1,000) or `1 GiB` (powers of 1,024), and formats them."""
+"""Parses sizes such as `500M` and `1.5 GB` (powers of 1,000) or `1 GiB` (powers of 1,024)."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ import re
 from decimal import Decimal
 from typing import Final
 
+from ktui.adapters.common.formats import format_size as format_size
 from ktui.adapters.parsing.durations import collapse_whitespace
 
 _SIZE: Final = re.compile(
     r"(\d{1,18}(?:\.\d{1,9})?) ?(?:([kmgt])(i)?)?(?:b|bytes?)?", re.ASCII | re.IGNORECASE
 )
 _POWER: Final = {"": 0, "k": 1, "m": 2, "g": 3, "t": 4}
-_UNITS: Final = ("bytes", "KiB", "MiB", "GiB", "TiB")
 
 
 def parse_size_bytes(text: str) -> int:
@@ -24,9 +24,3 @@ def parse_size_bytes(text: str) -> int:
         raise ValueError("use a whole number of bytes or add a unit, such as 500000 or 500k")
     base = 1_024 if match[3] else 1_000
     return int(Decimal(match[1]) * base ** _POWER[(match[2] or "").lower()])
-
-
-def format_size(count: int) -> str:
-    """Format a byte count for a message, such as `812 bytes` or `4.1 GiB`."""
-    power = min(max(count.bit_length() - 1, 0) // 10, len(_UNITS) - 1)
-    return f"{count / 1024**power:,.{1 if power else 0}f} {_UNITS[power]}"

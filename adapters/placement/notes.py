@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
 
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.formats import name_brokers as name_brokers
+from ktui.adapters.common.formats import name_some as name_some
 from ktui.adapters.placement.brokers import disk_rooms, is_closed, is_measured
 from ktui.adapters.placement.disk_room import bytes_at, volumes
 from ktui.adapters.placement.model import (
@@ -16,24 +18,10 @@ from ktui.adapters.placement.model import (
     PartitionState,
 )
 
-_MAX_NAMED: Final = 8
-
-
-def name_brokers(ids: Sequence[int]) -> str:
-    """Return a phrase such as `broker 1` or `brokers 1, 2 and 3`."""
-    return f"broker{'' if len(ids) == 1 else 's'} {name_some([*map(str, ids)])}"
-
-
-def name_some(names: Sequence[str]) -> str:
-    """Return a phrase such as `a, b and c`, which ends in `and 5 more` if there are many names."""
-    if len(names) > _MAX_NAMED:
-        names = [*names[:_MAX_NAMED], f"{len(names) - _MAX_NAMED} more"]
-    return names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"
-
 
 def count_partitions(count: int) -> str:
     """Return a phrase such as `1 partition` or `1,200 partitions`."""
-    return f"{count:,} partition{'' if count == 1 else 's'}"
+    return counted(count, "partition")
 
 
 def percent(share: float) -> str:

@@ -24,6 +24,7 @@ from ktui.adapters.cluster.model import HIDDEN_TOPICS, NO_TOPICS_RETURNED
 from ktui.adapters.cluster.partitions import NO_LEADER, Column, column, raw_column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.polling.head_start import FIRST_METADATA_TIMEOUT_S
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -230,7 +231,7 @@ class TopicsPoller(Poller):
         persistent = {name: code for name, code in codes.items() if code not in TRANSIENT_ERROR_CODES}
         if persistent:
             name, code = next(iter(persistent.items()))
-            more = f" and {len(persistent) - 1} more" if len(persistent) > 1 else ""
+            more = and_more(len(persistent) - 1)
             self.state.set_fault(SOME_TOPICS, self.where, f"{name}{more}: {describe_error_code(code)}")
         else:
             self.state.clear_fault(SOME_TOPICS, self.where)

@@ -17,6 +17,7 @@ from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps, run_steps, step_chunks
 from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
 from ktui.adapters.groups.jobs import JobKind
@@ -62,7 +63,7 @@ class GroupSurvey(GroupLister):
         if self._unreadable:
             name, reason = min(self._unreadable.items())
             more = len(self._unreadable) - 1
-            self._add_fault(f"{name} and {more:,} more" if more else name, reason)
+            self._add_fault(name + and_more(more), reason)
 
     async def _check_visibility(self) -> None:
         """Record a fault unless the brokers list every group. They omit hidden and offline groups silently."""

@@ -11,6 +11,7 @@ from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.events import Stamp
 from ktui.adapters.cluster.replica_sets import lookup_replicas
+from ktui.adapters.common.formats import counted
 from ktui.adapters.timeline.entries import EntryCause, EntryValue, TimelineEntry, event_time
 from ktui.adapters.timeline.kinds import (
     ISR_KINDS,
@@ -161,5 +162,5 @@ def _format_detail(kind: EventKind, before: int, after: int, extra: int) -> str 
     if kind in (EventKind.TOPIC_CREATED, EventKind.TOPIC_DELETED):
         count = after if kind is EventKind.TOPIC_CREATED else before
         replication = f", RF {extra}" if extra > 0 else ""
-        return f"{count:,} partition{'' if count == 1 else 's'}{replication}"
+        return f"{counted(count, 'partition')}{replication}"
     return None

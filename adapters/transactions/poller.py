@@ -18,6 +18,7 @@ from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.transactions.examination import examine, listed_by_coordinators, unexamined
 from ktui.adapters.transactions.model import (
     NOT_SCANNED,
@@ -233,6 +234,6 @@ def _faults(unread: UnreadPartitions, now: float) -> tuple[ReadFailure, ...]:
     """Return one read failure for each distinct reason, naming its first partition and counting the others."""
     faults = []
     for reason, ((topic, index), count) in list(unread.summarize().items())[:_MAX_FAULTS]:
-        more = f" and {count - 1:,} more" if count > 1 else ""
+        more = and_more(count - 1)
         faults.append(ReadFailure(TRANSACTIONS, f"{topic}-{index}{more}", reason, now))
     return tuple(faults)

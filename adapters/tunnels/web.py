@@ -16,6 +16,7 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.tunnels.idle_sockets import IdleSocketPool
 from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 
@@ -121,7 +122,7 @@ class _TunnelConnection(http.client.HTTPConnection):
             size += len(chunk)
             if size > _MAX_RESPONSE_BYTES:
                 raise http.client.HTTPException(
-                    f"the response is larger than {_MAX_RESPONSE_BYTES >> 20} MiB"
+                    f"the response is larger than {format_limit(_MAX_RESPONSE_BYTES)}"
                 )
             if time.monotonic() > deadline:
                 raise TimeoutError(f"no complete response within {self.timeout:g} s")

@@ -13,6 +13,7 @@ from ktui.adapters.cluster.model import MIN_ISR, BrokerState, Mode
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.upgrades.facts import Node, UpgradeFacts
 from ktui.adapters.upgrades.findings import Detector, Match
 from ktui.adapters.upgrades.levels import (
@@ -171,8 +172,10 @@ def down_brokers(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
     for broker in sorted(_down_broker_ids(facts)):
         if replicas := _replica_count(facts, broker):
             topics = [topic.name for topic in snapshot.topics if _has_replica_on(topic, broker)]
-            detail = f"broker {broker} is down, and is a replica of {_counted(replicas, 'partition')}"
-            yield Match(f"{detail} ({_abbreviate(topics)})", {"broker": broker, "topics": topics})
+            detail = f"broker {broker} is down, and is a replica of {counted(replicas, 'partition')}"
+            yield Match(
+                f"{detail} ({first_few(topics, _MAX_LISTED_TOPICS)})", {"broker": broker, "topics": topics}
+            )
 
 
 def down_brokers_after_copy(facts: UpgradeFacts, target: Release) -> Iterable[Match]:
@@ -358,7 +361,7 @@ def token_keys_not_renamed(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
 
 def future_timestamps(facts: UpgradeFacts, _: Release) -> Iterator[Match]:
     for topic, partitions in sorted(facts.future_timestamps.items()):
-        detail = f"topic {topic} has timestamps over an hour ahead in {_counted(partitions, 'partition')}"
+        detail = f"topic {topic} has timestamps over an hour ahead in {counted(partitions, 'partition')}"
         command = _config_command(("--topic", topic), "message.timestamp.after.max.ms", str(2**63 - 1))
         yield Match(
             detail, {"topic": topic}, command if facts.oldest_release >= _FIRST_WITH_TIMESTAMP_LIMIT else ()
@@ -484,12 +487,3 @@ def _setting_text(config: ConfigValue) -> str:
     value = config.value
     is_shown = value is not None and len(value) <= _MAX_SHOWN_VALUE and "://" not in value
     return f"{config.name}={value}" if is_shown else config.name
-
-
-def _counted(count: int, noun: str) -> str:
-    return f"{count:,} {noun}{'' if count == 1 else 's'}"
-
-
-def _abbreviate(names: list[str]) -> str:
-    more = len(names) - _MAX_LISTED_TOPICS
-    return ", ".join(names[:_MAX_LISTED_TOPICS]) + (f" and {more:,} more" if more > 0 else "")

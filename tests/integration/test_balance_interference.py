@@ -96,7 +96,7 @@ def test_a_permanent_rate_is_shown_kept_and_restored(own: Real) -> None:
     own.done("partition", "reassign", "--move", "skewed:3=2", "--no-wait", "--execute")
     before = throttles(own)
     with running(own, "balance", *NO_LIMIT, "--execute") as run:
-        run.wait_for("(?s)Broker 1 is already throttled to 20,000 bytes/s.*Reassigning:")
+        run.wait_for("(?s)Broker 1 is already throttled to 20 kB/s.*Reassigning:")
         assert before.items() <= throttles(own).items()
     own.done("partition", *FAST)
     assert before.items() <= throttles(own).items()

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.common.formats import format_throughput
 from ktui.adapters.rates.keys import BytesRate, RateMethod
 from ktui.lower_bound import LowerBound
-from ktui.tui.text.formats import UNKNOWN, size
+from ktui.tui.text.formats import UNKNOWN, rate
 from ktui.widgets.text.cells import Cell, TextRun, Tone
 
 ESTIMATED: Final = " est."
@@ -21,18 +22,13 @@ def bytes_cell(told: BytesRate | None) -> Cell:
         return TextRun(UNKNOWN, Tone.MUTED)
     if not told.per_s:
         return TextRun("0", Tone.MUTED)
-    number = TextRun(_size_text(told.per_s), value=told.per_s)
+    number = TextRun(rate(told.per_s), value=told.per_s)
     return (number, TextRun(ESTIMATED, Tone.MUTED)) if told.method is RateMethod.LOG_GROWTH else number
 
 
 def format_byte_rate(told: BytesRate | None) -> str:
-    """Format a byte rate as text, such as `1.9 MiB/s est.`, or return an empty string if it is unknown or zero."""
+    """Format a byte rate as text, such as `1.9 MB/s est.`, or return an empty string if it is unknown or zero."""
     if told is None or not told.per_s:
         return ""
-    text = _size_text(told.per_s)
-    unit = f"{text[:-1]} {text[-1]}iB/s" if text[-1].isalpha() else f"{text} bytes/s"
-    return unit + (ESTIMATED if told.method is RateMethod.LOG_GROWTH else "")
-
-
-def _size_text(per_s: float) -> str:
-    return ("≥" if isinstance(per_s, LowerBound) else "") + size(round(per_s))
+    bound = "≥" if isinstance(told.per_s, LowerBound) else ""
+    return bound + format_throughput(told.per_s) + (ESTIMATED if told.method is RateMethod.LOG_GROWTH else "")

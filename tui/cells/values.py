@@ -32,7 +32,7 @@ def text_cell(text: str, tone: Tone = Tone.NORMAL) -> TextRun:
 
 
 def size_cell(size_bytes: int | None, tone: Tone = Tone.NORMAL) -> TextRun:
-    """Build a cell for a byte count, such as `4.1K`."""
+    """Build a cell for a byte count, such as `4.1Ki`."""
     return TextRun(size(size_bytes), tone, value=None if size_bytes is None or size_bytes < 0 else size_bytes)
 
 

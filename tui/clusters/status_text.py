@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.watching.day import HealthState
 from ktui.tui.clusters.summary import NEEDS_LOGIN, ClusterHealth, ClusterSummary, health_since
 from ktui.tui.problems.descriptions import describe_effect, fit_problem_title, problem_title
@@ -85,7 +86,7 @@ def status_detail(glance: ClusterSummary) -> str:
         return safe(glance.reason) if glance.health <= ClusterHealth.BAD_PROFILE else ""
     impact = describe_effect(glance.worst.effect) or safe(glance.worst.reason or "")
     others = glance.problems.counted_problems[1:]
-    more = f" and {number(len(others) - 1)} more" if len(others) > 1 else ""
+    more = and_more(len(others) - 1)
     return "; ".join(filter(None, (impact, f"also {problem_title(others[0])}{more}" if others else "")))
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.tui.problems.descriptions import problem_title
 from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
@@ -39,7 +40,7 @@ def no_problems_message(
         f"{topics}, {partitions}, {replication}." if snapshot.topics else "the cluster has no topics yet."
     )
     if snoozed := snoozed_root_problems(problems):
-        more = f" and {number(len(snoozed) - 1)} more" if len(snoozed) > 1 else ""
+        more = and_more(len(snoozed) - 1)
         missing = f" Unknown: {format_unknown_areas(problems)}." if problems.not_known else ""
         return f"No active problems. Snoozed: {problem_title(snoozed[0])}{more}.{missing}"
     if problems.not_known:

@@ -7,6 +7,8 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.errors import FailureKind
+from ktui.adapters.common.formats import and_more, plural
+from ktui.adapters.common.formats import join_with_conjunction as join_with_conjunction
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.problems.model import (
     TRANSACTION_KINDS,
@@ -207,7 +209,7 @@ def _certificate_title(problem: Problem) -> str:
     """Return the title for an expiring certificate, naming the first server that presents it and counting the rest."""
     more = (problem.effect.count or 1) - 1
     owner = safe(next(iter(problem.about.shown_at), "a broker").removeprefix("of "))
-    return f"certificate expiry: {owner}{f' and {more} more' if more else ''}"
+    return f"certificate expiry: {owner}{and_more(more)}"
 
 
 def describe_effect(effect: ProblemImpact) -> str:
@@ -323,7 +325,7 @@ def _describe_start(problem: Problem) -> str:
         is_quorum = problem.blocked_by is ProblemKind.NO_CONTROLLER
         return "restore quorum first" if is_quorum else "start ZooKeeper first"
     if first := [*map(str, problem.start_first or ())]:
-        return f"start broker{'s' if len(first) > 1 else ''} {join_with_conjunction(first, 'and')} first"
+        return f"start {plural(len(first), 'broker')} {join_with_conjunction(first, 'and')} first"
     return f"{'check' if problem.may_be_running else 'start'} {_component_to_start(problem)}"
 
 
@@ -358,17 +360,12 @@ def _controllers_for_majority(problem: Problem) -> str:
     if not missing:
         return "the controllers"
     if needed >= len(missing):
-        return f"controller{'s' if len(missing) > 1 else ''} {join_with_conjunction(missing, 'and')}"
+        return f"{plural(len(missing), 'controller')} {join_with_conjunction(missing, 'and')}"
     return (
         f"controller {join_with_conjunction(missing, 'or')}"
         if needed == 1
         else f"{needed} of {join_with_conjunction(missing, 'and')}"
     )
-
-
-def join_with_conjunction(names: Sequence[str], last: str) -> str:
-    """Join names with commas and the conjunction `last`, as in `1, 2 and 3`."""
-    return f" {last} ".join(filter(None, (", ".join(names[:-1]), names[-1])))
 
 
 def shell_step(problem: Problem) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.formats import plural
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.problems.descriptions import (
@@ -200,7 +201,7 @@ def _unclean_explanation(problem: Problem) -> str:
     """Explain the possible data loss from a confirmed or suspected unclean leader election."""
     partitions, count = problem.about.partitions, problem.effect.may_have_lost
     named = f"{', '.join(map(str, partitions))}{', …' if count > len(partitions) else ''}"
-    where = f" of partition{'s' if count > 1 else ''} {named}" if partitions else ""
+    where = f" of {plural(count, 'partition')} {named}" if partitions else ""
     if problem.severity is Severity.RED:
         return (
             f"An out-of-sync replica became leader{where}. The other replicas discard any records that the new "

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import plural
 from ktui.adapters.connectors.model import FAILED, RUNNING
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
@@ -21,7 +22,7 @@ def format_tasks(numbers: Sequence[int]) -> str:
     """Format task IDs as `task 2`, `tasks 1, 3` or `40 tasks`."""
     if len(numbers) > _MAX_LISTED_TASKS:
         return counted(len(numbers), "task")
-    return f"task{'s' if len(numbers) > 1 else ''} {ids(numbers)}"
+    return f"{plural(len(numbers), 'task')} {ids(numbers)}"
 
 
 def connector_subject(entry: TimelineEntry, tasks: Sequence[int] = ()) -> str:

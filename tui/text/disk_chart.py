@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final
 
+from ktui.adapters.common.formats import plural
 from ktui.adapters.placement.model import BrokerUsage, Concentration
 from ktui.tui.text.formats import UNKNOWN, counted, first_few, size
 from ktui.tui.text.sanitise import safe
@@ -163,7 +164,7 @@ def _scale_note(brokers: Sequence[BrokerUsage]) -> Iterator[Line]:
     if len(unknown) == len(brokers):
         note = "Disk sizes are unknown. The bars are relative to the largest peak."
     elif unknown:
-        names = f"broker{'s' if len(unknown) > 1 else ''} {first_few(unknown, _MAX_NAMED_BROKERS)}"
+        names = f"{plural(len(unknown), 'broker')} {first_few(unknown, _MAX_NAMED_BROKERS)}"
         note = f"The disk size is unknown for {names}, drawn relative to the largest peak."
     else:
         note = "Sizes are Kafka's data. Percentages are of the disk, with other files."

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from base64 import urlsafe_b64encode
-from collections.abc import Iterable, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import counted as counted
+from ktui.adapters.common.formats import first_few as first_few
+from ktui.adapters.common.formats import format_size
+from ktui.adapters.common.formats import ids as ids
 from ktui.adapters.parsing.duration_text import UNITS, format_exact_duration
 from ktui.lower_bound import LowerBound
 
@@ -19,36 +22,19 @@ def number(value: int | None) -> str:
     return UNKNOWN if value is None else f"{value:,}"
 
 
-def counted(value: int, one: str, many: str | None = None) -> str:
-    """Format a count with its singular or plural noun, as in `1 topic` or `1,224 topics`."""
-    return f"{value:,} {one if value == 1 else many or one + 's'}"
-
-
 def size(value: int | None) -> str:
-    """Format a byte count in at most five cells, such as `812`, `4.1K` or `41G`, using powers of 1,024.
+    """Format a byte count in at most five cells, such as `812`, `4.1Ki` or `41Gi`.
 
     Returns `?` for None or a negative value.
     """
     if value is None or value < 0:
         return UNKNOWN
-    if value < 1024:
-        return str(value)
-    scaled = float(value)
-    for unit in "KMGTPE":
-        scaled /= 1024
-        if scaled < 9.95:
-            return f"{scaled:.1f}{unit}"
-        if scaled < 1023.5 or unit == "E":
-            break
-    return f"{scaled:.0f}{unit}"
+    return str(value) if value < 1024 else size_with_unit(value).replace(" ", "").removesuffix("B")
 
 
 def size_with_unit(value: int | None) -> str:
     """Format a byte count with its full unit, such as `812 bytes` or `4.1 KiB`, or return `?` for None."""
-    text = size(value)
-    if value is None or value < 0:
-        return text
-    return counted(value, "byte") if value < 1024 else f"{text[:-1]} {text[-1]}iB"
+    return UNKNOWN if value is None or value < 0 else format_size(value, is_short=True)
 
 
 def rate(value: float | None) -> str:
@@ -109,17 +95,6 @@ def signed_percent(share: float) -> str:
     return f"{rounded:+d}%" if rounded else "0%"
 
 
-def ids(brokers: Iterable[int]) -> str:
-    """Join IDs with commas."""
-    return ", ".join(map(str, brokers))
-
-
 def topic_id(value: bytes | None) -> str:
     """Format a topic ID as Kafka's tools do (22 characters of unpadded base64url), or return `?` for None."""
     return UNKNOWN if value is None else urlsafe_b64encode(value).rstrip(b"=").decode("ascii")
-
-
-def first_few(names: Sequence[str], limit: int) -> str:
-    """List up to `limit` names and count the rest, as in `billing, audit and 4 more`."""
-    more = f" and {number(len(names) - limit)} more" if len(names) > limit else ""
-    return ", ".join(names[:limit]) + more

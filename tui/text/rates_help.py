@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from ktui.adapters.common.formats import format_throughput
 from ktui.adapters.rates.partition_history import MAX_HISTORY_PARTITIONS
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.text.formats import counted, number, rate, size
+from ktui.tui.text.formats import counted, number, rate
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from ktui.widgets.text.fitting import wrap_line
@@ -53,5 +54,5 @@ def _current_status_notes(rates: RatesSnapshot) -> Iterator[str]:
     if warning := history_limit_warning(rates):
         yield f"{warning[0].upper()}{warning[1:]}."
     if rates.own is not None:
-        requests, traffic = rate(rates.own.requests_per_s), size(round(rates.own.bytes_per_s))
-        yield f"ktui's own traffic before this page opened: {requests} requests/s, {traffic} bytes/s in and out."
+        requests, traffic = rate(rates.own.requests_per_s), format_throughput(rates.own.bytes_per_s)
+        yield f"ktui's own traffic before this page opened: {requests} requests/s, {traffic} in and out."

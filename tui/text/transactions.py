@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.sanitise import safe
@@ -43,7 +44,7 @@ def format_groups(groups: Sequence[str] | None, limit: int = _MAX_NAMED_GROUPS) 
     """Format the first few group names and count the rest. The result is `-` for none and `?` if they are unknown."""
     if not groups:
         return "?" if groups is None else "-"
-    more = f" and {len(groups) - limit:,} more" if len(groups) > limit else ""
+    more = and_more(len(groups) - limit)
     return ", ".join(map(safe, groups[:limit])) + more
 
 

@@ -31,6 +31,7 @@ from ktui.adapters.authentication.java_stores.model import (
     parse_certificate,
 )
 from ktui.adapters.authentication.java_stores.pkcs12 import parse_pkcs12
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.secret import Secret
 from ktui.frozen import frozen
 
@@ -117,7 +118,7 @@ def _cached(read: Callable[[K, Secret | None], T]) -> Callable[[K, Secret | None
 def _open_store(data: bytes, password: Secret | None) -> JavaStore:
     """Check a store's size, so that an oversized one is not cached, and parse it. Raises StoreError."""
     if len(data) > MAX_STORE_BYTES:
-        raise StoreError(f"is larger than {MAX_STORE_BYTES >> 20} MiB, which is the limit")
+        raise StoreError(f"is larger than {format_limit(MAX_STORE_BYTES)}, which is the limit")
     return _parse_store(data, password)
 
 

@@ -15,9 +15,9 @@ from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.fields import Values
 from ktui.frozen import frozen
 
@@ -77,7 +77,7 @@ class AclChangeOperation(Operation[R]):
         accepted = [entry for entry in change.entries if entry not in refused]
         if not accepted:
             raise next(iter(refused.values()))
-        count_text = format_count(len(change.entries), "ACL")
+        count_text = counted(len(change.entries), "ACL")
         return ChangeEvidence(
             lost,
             await context.wait_for_proof(Proof(True, partial(self._is_applied, context.admin, accepted))),

@@ -11,8 +11,8 @@ from ktui.adapters.changes.dead_letters.selection import SendBack, SendBackSelec
 from ktui.adapters.changes.dead_letters.sender import batch_length
 from ktui.adapters.changes.dead_letters.targets import TargetTopic
 from ktui.adapters.changes.groups.readers import ReadingGroup
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import counted
 from ktui.adapters.dead_letters.causes import MAX_COUNTED_LETTERS
 from ktui.adapters.dead_letters.journal import BatchOutcome
 
@@ -25,7 +25,7 @@ _RETRY_SUFFIXES: Final = ("-retry", "-retry-0", ".retry", "_retry")
 
 def format_letter_count(count: int) -> str:
     """Return a count such as "3 dead letters"."""
-    return format_count(count, "dead letter")
+    return counted(count, "dead letter")
 
 
 def plan_facts(change: SendBack, choice: SendBackSelection) -> Iterator[str]:
@@ -43,7 +43,7 @@ def plan_facts(change: SendBack, choice: SendBackSelection) -> Iterator[str]:
     if len(choice.letters) > 1:
         seconds = ceil(len(choice.letters) / change.rate) + trial_count * change.wait_s
         duration = f"{seconds}s" if seconds < 2 * _MINUTE_S else f"{round(seconds / _MINUTE_S):,} min"
-        yield f"At {format_count(change.rate, 'record')} per second, this takes about {duration}."
+        yield f"At {counted(change.rate, 'record')} per second, this takes about {duration}."
     if choice.in_transactions and not any(target.is_unreadable for target in choice.written_to):
         yield "Batches are transactional: read_committed consumers see each record once, even after an interruption."
 
@@ -88,7 +88,7 @@ def plan_warnings(change: SendBack, choice: SendBackSelection, readers: Readers)
         yield from _partition_warnings(change, target, choice)
         yield from _target_warnings(change, target, choice)
     if not choice.in_transactions:
-        max_duplicates = format_count(min(len(choice.letters), batch_length(change.rate)), "record")
+        max_duplicates = counted(min(len(choice.letters), batch_length(change.rate)), "record")
         reason = f" (not authorized: requires Write on transactional ID {change.transactional_id})"
         reason = "" if change.without_transactions else reason
         yield (
@@ -97,7 +97,7 @@ def plan_warnings(change: SendBack, choice: SendBackSelection, readers: Readers)
         )
     if choice.broken_off is not None:
         count, ending = choice.broken_off
-        batch = f"An earlier run was interrupted during a batch of {format_count(count, 'record')}"
+        batch = f"An earlier run was interrupted during a batch of {counted(count, 'record')}"
         if ending is BatchOutcome.OPEN:
             yield f"{batch}. Its transaction is ended first, and the batch is resent only if it was not committed."
         else:
@@ -212,7 +212,7 @@ def _partition_warnings(change: SendBack, target: TargetTopic, choice: SendBackS
             f"(by key, using {target.partitioner or target.guess})."
         )
     elif choice.moved[name]:
-        yield f"{name} now has only {format_count(count, 'partition')}, so {moved}."
+        yield f"{name} now has only {counted(count, 'partition')}, so {moved}."
     elif not target.is_sampled and change.to is None:
         yield f"{name} could not be read to check for added partitions. Each record keeps its original partition."
     if target.partitioner is not None and (misplaced := choice.misplaced[name]):
@@ -248,7 +248,7 @@ def _target_warnings(change: SendBack, target: TargetTopic, choice: SendBackSele
         )
     if leaderless := target.topic.leaderless:
         yield (
-            f"{name} has {format_count(len(leaderless), 'offline partition')} "
+            f"{name} has {counted(len(leaderless), 'offline partition')} "
             f"out of {len(target.topic.partitions):,}."
         )
     if change.keeps_timestamp:

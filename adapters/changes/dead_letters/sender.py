@@ -22,7 +22,7 @@ from ktui.adapters.changes.dead_letters.selection import (
 )
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, best_effort
-from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.common.errors import (
@@ -32,6 +32,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.common.formats import counted
 from ktui.adapters.dead_letters.journal import (
     BatchOutcome,
     Journal,
@@ -235,12 +236,12 @@ class DeadLetterSender:
             if reason in self._rejected:
                 letters = self._rejected[reason][1]
                 records = (
-                    f"{format_count(count, 'dead letter')} from {self._change.topic} "
+                    f"{counted(count, 'dead letter')} from {self._change.topic} "
                     f"({_format_positions(letters)})"
                 )
                 self.notes.append(f"The broker rejected {records}: {reason}.")
             else:
-                self.notes.append(f"{format_count(count, 'dead letter')} could not be sent: {reason}.")
+                self.notes.append(f"{counted(count, 'dead letter')} could not be sent: {reason}.")
         if self._rejected and not self._tally.sent:
             error, _ = next(iter(self._rejected.values()))
             raise error_for_code(error.code, " ".join(("Nothing was sent back.", *self.notes)))
@@ -257,7 +258,7 @@ class DeadLetterSender:
         ending = await self._wait_for_transaction_end(last)
         was_warned = self._choice.broken_off == (len(last.letters), BatchOutcome.UNTOLD)
         if ending is BatchOutcome.OPEN or (ending is BatchOutcome.UNTOLD and not was_warned):
-            batch = f"the previous run's last batch ({format_count(len(last.letters), 'record')})"
+            batch = f"the previous run's last batch ({counted(len(last.letters), 'record')})"
             raise NoResponseError(
                 f"Cannot determine whether {batch} was committed: {ending.value}. Try again."
             )
@@ -397,7 +398,7 @@ def _unknown_outcome_error(
     error: AdapterError, batch: Sequence[OutgoingRecord], advice: str
 ) -> UnknownOutcomeError:
     """Return the error for a batch that may or may not have been stored."""
-    last = f"the last batch ({format_count(len(batch), 'record')})"
+    last = f"the last batch ({counted(len(batch), 'record')})"
     return UnknownOutcomeError(f"{str(error).rstrip('.')}. It is unknown whether {last} was stored. {advice}")
 
 

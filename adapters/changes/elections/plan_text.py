@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.changes.elections.forecast import Candidate, ElectionForecast, LossBasis, OfflinePartition
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.remote_metadata import remote_metadata_warnings
 from ktui.adapters.cluster.topic_names import is_internal_name
+from ktui.adapters.common.formats import counted, name_brokers, plural
 
 _MAX_PLAN_PARTITIONS: Final = 100
 _MAX_NAMED: Final = 10
@@ -21,7 +21,7 @@ def plan_facts(topic: str, forecasts: Sequence[ElectionForecast]) -> Iterator[st
     """
     if len(forecasts) > 1:
         electable = [forecast for forecast in forecasts if forecast.leader is not None]
-        yield f"{format_count(len(forecasts), 'offline partition')}. {total_loss(electable)}"
+        yield f"{counted(len(forecasts), 'offline partition')}. {total_loss(electable)}"
     for forecast in forecasts[:_MAX_PLAN_PARTITIONS]:
         name = f"{topic}-{forecast.partition.index}"
         if forecast.leader is None:
@@ -31,7 +31,7 @@ def plan_facts(topic: str, forecasts: Sequence[ElectionForecast]) -> Iterator[st
         yield f"  end offsets: {', '.join(map(_format_candidate, forecast.partition.candidates))}"
         yield f"  loss: {describe_loss(forecast)}"
     if len(forecasts) > _MAX_PLAN_PARTITIONS:
-        yield f"and {format_count(len(forecasts) - _MAX_PLAN_PARTITIONS, 'more partition')}"
+        yield f"and {counted(len(forecasts) - _MAX_PLAN_PARTITIONS, 'more partition')}"
 
 
 def _format_candidate(candidate: Candidate) -> str:
@@ -57,8 +57,8 @@ def describe_loss(forecast: ElectionForecast) -> str:
         return f"unknown (any records from offset {forecast.new_end:,} on, and earlier ones if the log has diverged)"
     if forecast.basis is LossBasis.COMMITTED:
         group = next(iter(forecast.groups_past_end))
-        return f"at least {format_count(lost, 'offset')}, if the commit of group {group} ({known:,}) is valid"
-    return f"at least {format_count(lost, 'offset')} (ktui last saw end offset {known:,})"
+        return f"at least {counted(lost, 'offset')}, if the commit of group {group} ({known:,}) is valid"
+    return f"at least {counted(lost, 'offset')} (ktui last saw end offset {known:,})"
 
 
 def plan_warnings(
@@ -102,7 +102,7 @@ def _recovery_text(partition: OfflinePartition, which: str) -> str:
     if len(partition.needed_after_crash) > 1:
         return (
             f"{restores} without loss only if that broker shut down cleanly. After a crash, "
-            f"{_format_brokers(partition.needed_after_crash)} must return. Kafka then elects the last leader, "
+            f"{name_brokers(partition.needed_after_crash)} must return. Kafka then elects the last leader, "
             "which may have lost unflushed records."
         )
     return f"{restores} without loss. If its host crashed, though, unflushed records may be gone."
@@ -119,7 +119,7 @@ def total_loss(forecasts: Sequence[ElectionForecast]) -> str:
     rest = f", plus an unknown number in {format_partitions(unknown)}" if unknown else ""
     uses_commits = any(one.records_lost and one.basis is LossBasis.COMMITTED for one in forecasts)
     subject = "If the committed offsets are valid, the loss" if uses_commits else "The loss"
-    return f"{subject} is at least {format_count(lost, 'offset')}{rest}."
+    return f"{subject} is at least {counted(lost, 'offset')}{rest}."
 
 
 def _candidate_warnings(topic: str, forecast: ElectionForecast) -> Iterator[str]:
@@ -140,7 +140,7 @@ def _compare_logs(partition: OfflinePartition, leader: Candidate) -> str | None:
     if other is None or other.end_offset is None or leader.end_offset is None:
         return None
     ahead = other.end_offset - leader.end_offset
-    longer = f"broker {other.broker} has {format_count(ahead, 'more offset')} than broker {leader.broker}"
+    longer = f"broker {other.broker} has {counted(ahead, 'more offset')} than broker {leader.broker}"
     if best is None:
         reason = "Comparing them needs the leader epoch of every log, and so Read on the topic and Kafka 2.7."
         return f"{longer}, but a longer log may have diverged. {reason}" if ahead > 0 else None
@@ -152,13 +152,9 @@ def _compare_logs(partition: OfflinePartition, leader: Candidate) -> str | None:
     earlier = [*dict.fromkeys((leader.broker, *brokers[: brokers.index(best.broker)]))]
     return (
         f"{longer if ahead > 0 else newer}, but Kafka goes by assignment order. To elect broker {best.broker}, "
-        f"first stop {_format_brokers(earlier)}, if `ktui broker safe-to-stop` allows it. Then elect only this "
+        f"first stop {name_brokers(earlier)}, if `ktui broker safe-to-stop` allows it. Then elect only this "
         "partition."
     )
-
-
-def _format_brokers(brokers: Sequence[int]) -> str:
-    return f"broker{'s' if len(brokers) > 1 else ''} {' and '.join(map(str, brokers))}"
 
 
 def group_warnings(topic: str, forecasts: Sequence[ElectionForecast]) -> Iterator[str]:
@@ -178,7 +174,7 @@ def group_warnings(topic: str, forecasts: Sequence[ElectionForecast]) -> Iterato
 def format_partitions(indexes: Iterable[int]) -> str:
     """Format partition indexes as `partition 0` or `partitions 0, 3`."""
     names = [str(index) for index in indexes]
-    return f"partition{'s' if len(names) > 1 else ''} {', '.join(_limited(names))}"
+    return f"{plural(len(names), 'partition')} {', '.join(_limited(names))}"
 
 
 def _limited(texts: Sequence[str]) -> list[str]:

@@ -9,7 +9,6 @@ from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -29,6 +28,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcomeError,
     WrongClusterError,
 )
+from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType
 from ktui.adapters.groups.reading import GroupReport, read_groups
@@ -266,7 +266,7 @@ def reject_active_group(there: CurrentGroup, undone: str) -> None:
     clients = sorted({member.client_id for member in description.members})
     shown = ", ".join(clients[:3]) + (", …" if len(clients) > 3 else "")
     activity = (
-        f"has {format_count(len(description.members), 'active member')} ({shown})"
+        f"has {counted(len(description.members), 'active member')} ({shown})"
         if description.members
         else f"is in state {description.state}"
     )

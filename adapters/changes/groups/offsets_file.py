@@ -15,6 +15,7 @@ from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.text_files import read_text
 
 GroupOffsets = dict[str, dict[TopicPartition, int]]
@@ -68,11 +69,7 @@ def read_offsets(
         else:
             others.setdefault(group, number)
     for group, number in list(others.items())[:1]:
-        more = (
-            f" and of {len(others) - 1} other group{'s' if len(others) > 2 else ''}"
-            if len(others) > 1
-            else ""
-        )
+        more = f" and of {counted(len(others) - 1, 'other group')}" if len(others) > 1 else ""
         tell(f"{path}: ignoring the offsets of group {group!r} (first at line {number}){more}")
     missing = next((group for group, partitions in found.items() if not partitions), None)
     if missing is not None:

@@ -14,12 +14,12 @@ from ktui.adapters.changes.groups.coordinators import change_group, format_group
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import counted
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -102,7 +102,7 @@ class OffsetsOperation(Operation[O]):
         error = self._partition_error(change, key, first)
         if len(refused) == len(keys):
             raise error
-        count_text = f"{len(keys) - len(refused)} of {format_count(len(keys), 'offset')}"
+        count_text = f"{len(keys) - len(refused)} of {counted(len(keys), 'offset')}"
         return acknowledged_evidence(
             f"{count_text} {self.did}; {format_group_partition(key)}: {error}", is_whole=False
         )

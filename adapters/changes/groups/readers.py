@@ -18,12 +18,12 @@ from ktui.adapters.changes.groups.recent_commits import (
 )
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, Unknown, best_effort
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, Member
 from ktui.adapters.groups.reading import (
@@ -130,10 +130,10 @@ async def read_unread_warnings(
     if readers is UNKNOWN:
         return tuple(consumer_warnings(None))
     unread = Counter({reader.group: _count_unread(reader, deleted) for reader in readers})
-    groups = [
-        f"{name} (up to {format_count(count, 'record')})" for name, count in unread.most_common() if count
-    ]
-    return (f"Groups that will lose unread records: {_first_groups(groups)}.",) if groups else ()
+    groups = [f"{name} (up to {counted(count, 'record')})" for name, count in unread.most_common() if count]
+    return (
+        (f"Groups that will lose unread records: {first_few(groups, _MAX_NAMED_GROUPS)}.",) if groups else ()
+    )
 
 
 def _count_unread(reader: ReadingGroup, deleted: Mapping[int, range]) -> int:
@@ -160,14 +160,9 @@ def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
         )
         return
     if active := [_describe_group(reader) for reader in readers if reader.is_active]:
-        yield f"This topic is being consumed by {_first_groups(active)}."
+        yield f"This topic is being consumed by {first_few(active, _MAX_NAMED_GROUPS)}."
     if unknown := [reader.group for reader in readers if reader.commit_age_s is UNKNOWN]:
-        yield unknown_commits_text(_first_groups(unknown))
-
-
-def _first_groups(groups: Sequence[str]) -> str:
-    more = f" and {len(groups) - _MAX_NAMED_GROUPS} more" if len(groups) > _MAX_NAMED_GROUPS else ""
-    return ", ".join(groups[:_MAX_NAMED_GROUPS]) + more
+        yield unknown_commits_text(first_few(unknown, _MAX_NAMED_GROUPS))
 
 
 def _describe_group(reader: ReadingGroup) -> str:
@@ -175,7 +170,7 @@ def _describe_group(reader: ReadingGroup) -> str:
     lag = "" if reader.lag is None else f", lag {reader.lag:,}"
     if isinstance(reader.commit_age_s, float):
         return f"{reader.group} (no members, but {format_commit_age(reader.commit_age_s)}{lag})"
-    return f"{reader.group} ({format_count(reader.members, 'member')}{lag})"
+    return f"{reader.group} ({counted(reader.members, 'member')}{lag})"
 
 
 async def _read_groups_on_broker(link: Link, broker: int, topic: TopicDescription) -> dict[str, GroupReport]:

@@ -29,7 +29,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
+from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -50,6 +50,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     WrongClusterError,
 )
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.adapters.transactions.diagnosis import PartitionProducer, describe_leader_producers, diagnose
@@ -299,7 +300,7 @@ def _plan_lines(
     change: AbortTransaction, producer: ActiveProducer, transaction: Transaction | None, held_back: int | None
 ) -> Iterator[str]:
     """Yield the lines that identify the transaction and give the evidence that it is hanging."""
-    size = "an unknown number of offsets" if held_back is None else format_count(held_back, "offset")
+    size = "an unknown number of offsets" if held_back is None else counted(held_back, "offset")
     yield f"{change.topic}-{change.partition}   open since offset {change.start_offset}, holds back {size}"
     yield f"producer {producer.id}, epoch {producer.epoch}"
     if transaction is None:

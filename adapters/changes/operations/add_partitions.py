@@ -22,7 +22,7 @@ from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
+from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.changes.topic_spec import MAX_INT32, format_assignment, parse_assignment_field
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
@@ -37,6 +37,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.create_partitions import create_partitions
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values, parse_whole_number
 from ktui.frozen import frozen
@@ -121,11 +122,11 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         current = len(topic.partitions)
         if change.count == current:
             raise NothingToDoError(
-                f"{change.topic} was not changed: it already has {format_count(current, 'partition')}."
+                f"{change.topic} was not changed: it already has {counted(current, 'partition')}."
             )
         if change.count < current:
             text = (
-                f"{change.topic} was not changed: it has {format_count(current, 'partition')}, "
+                f"{change.topic} was not changed: it has {counted(current, 'partition')}, "
                 "and partitions cannot be "
                 "removed."
             )
@@ -133,14 +134,14 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         added = change.count - current
         if change.assignment is not None and len(change.assignment) != added:
             raise ConfigError(
-                f"The replica assignment covers {format_count(len(change.assignment), 'partition')}, but "
-                f"{format_count(added, 'partition')} would be added."
+                f"The replica assignment covers {counted(len(change.assignment), 'partition')}, but "
+                f"{counted(added, 'partition')} would be added."
             )
         factors = {len(partition.replicas) for partition in topic.partitions}
         factor = factors.pop() if len(factors) == 1 else None
         return PlanDraft(
             replace(change, topic_id=topic.id),
-            request=f"CreatePartitions: {change.topic}, from {current:,} to {format_count(change.count, 'partition')}",
+            request=f"CreatePartitions: {change.topic}, from {current:,} to {counted(change.count, 'partition')}",
             undo="not possible. Partitions cannot be removed.",
             facts=(f"partitions   {current:,} → {change.count:,}",),
             warnings=(*remote_metadata_warnings(topic.name), _KEY_MAPPING_WARNING),
@@ -178,12 +179,12 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             context.admin, change.topic, change.topic_id, change.count, context.patience
         )
         count = 0 if observed.topic is None else len(observed.topic.partitions)
-        state = f"it has {format_count(count, 'partition')}" if count else "the topic is not visible"
+        state = f"it has {counted(count, 'partition')}" if count else "the topic is not visible"
         return observed.evidence(
             lost,
             count >= change.count,
             made=f"Added partitions to {change.topic}",
-            done=f"{change.topic} now has {format_count(change.count, 'partition')}.",
+            done=f"{change.topic} now has {counted(change.count, 'partition')}.",
             unknown=f"It is unknown whether {change.topic} was changed: after {context.patience.wait_s:.0f}s, {state}.",
         )
 

@@ -17,7 +17,7 @@ from ktui.adapters.changes.reassignments.balance_operation import (
 )
 from ktui.adapters.changes.reassignments.batched.abandon import abandon_moves
 from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
-from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import Move
 from ktui.frozen import frozen
 
@@ -64,7 +64,7 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
 
     async def plan(self, context: PlanContext, change: CancelBalance) -> PlanDraft:
         journal = change.journal or await require_journal(context)
-        running = format_count(len(journal.in_flight), "move")
+        running = counted(len(journal.in_flight), "move")
         pending = len(journal.remaining) - len(journal.in_flight)
         return PlanDraft(
             CancelBalance(journal),
@@ -72,7 +72,7 @@ class CancelBalanceOperation(BalanceOperation[CancelBalance]):
             undo="Plan a new balance.",
             facts=(
                 f"Cancels {running} in progress, drops {pending:,} not yet started, and removes the throttle.",
-                f"Keeps {format_count(len(journal.done), 'finished move')}.",
+                f"Keeps {counted(len(journal.done), 'finished move')}.",
             ),
         )
 

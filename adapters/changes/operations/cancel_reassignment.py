@@ -32,7 +32,6 @@ from ktui.adapters.changes.reassignments.throttle import (
     ThrottleStatus,
     fetch_throttle_status,
 )
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -41,6 +40,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import counted, ids
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.placement.model import Replicas
 from ktui.frozen import frozen
@@ -121,13 +121,13 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         }
         idle_count = len(partitions) - len(moves)
         skipped = (
-            (f"Skipping {format_count(idle_count, 'partition')} with no reassignment in progress.",)
+            (f"Skipping {counted(idle_count, 'partition')} with no reassignment in progress.",)
             if idle_count
             else ()
         )
         return PlanDraft(
             CancelReassignment({topic: indexes for topic, indexes in chosen.items() if indexes}, moves),
-            request=f"AlterPartitionReassignments: cancel for {format_count(len(moves), 'partition')}",
+            request=f"AlterPartitionReassignments: cancel for {counted(len(moves), 'partition')}",
             undo="Start the reassignment again. Data that was already copied will be copied again.",
             facts=tuple(_plan_lines(moves)),
             warnings=(*skipped, *_order_warnings(moves), *_throttle_warnings(involved, throttled)),
@@ -160,7 +160,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             reason = (
                 "the running reassignments cannot be listed"
                 if remaining is UNKNOWN
-                else f"the cluster is still reassigning {format_count(len(remaining), 'partition')}"
+                else f"the cluster is still reassigning {counted(len(remaining), 'partition')}"
             )
             unknown = f"It is unknown whether the reassignments were cancelled: {reason}."
             return ChangeEvidence(
@@ -175,13 +175,13 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             return ChangeEvidence(lost, False, unknown=_UNKNOWN_OUTCOME_MESSAGE)
         if completed:
             notes = (
-                f"The reassignment of {format_count(len(completed), 'partition')} had already completed or been "
+                f"The reassignment of {counted(len(completed), 'partition')} had already completed or been "
                 "cancelled.",
                 *notes,
             )
         count = len(requested) - len(completed) - len(rejected)
         text = (
-            f"Cancelled the reassignment of {format_count(count, 'partition')}."
+            f"Cancelled the reassignment of {counted(count, 'partition')}."
             if count
             else "Nothing was cancelled."
         )
@@ -251,7 +251,7 @@ def _order_warnings(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[st
     count = sum(bool(move.removing) and len(move.replicas) > len(move.adding) + 1 for move in moves.values())
     if count:
         yield (
-            f"Kafka does not restore the replica order, so {format_count(count, 'partition')} may get another "
+            f"Kafka does not restore the replica order, so {counted(count, 'partition')} may get another "
             "preferred leader. A ktui process that is running the reassignment restores it, as does the rollback file."
         )
 
@@ -279,4 +279,4 @@ def _plan_lines(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
 
 
 def _format_ids(brokers: Replicas) -> str:
-    return ", ".join(map(str, brokers)) or "none"
+    return ids(brokers) or "none"

@@ -26,7 +26,6 @@ from ktui.adapters.changes.reassignments.throttle import (
     clear_throttles,
     fetch_throttle_status,
 )
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import (
@@ -36,6 +35,7 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestError,
 )
+from ktui.adapters.common.formats import counted
 from ktui.frozen import frozen
 
 
@@ -98,7 +98,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         warning = (
             "Could not list the running reassignments. Any running reassignment will continue unthrottled."
             if running is UNKNOWN
-            else f"The reassignment of {format_count(len(running), 'partition')} is still running and will continue "
+            else f"The reassignment of {counted(len(running), 'partition')} is still running and will continue "
             "unthrottled."
         )
         unfinished = await unfinished_run_notes(context.state_folder, context.identity.cluster_id)

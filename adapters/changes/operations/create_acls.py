@@ -24,12 +24,12 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.shell import format_ktui_command
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions
 from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.polling.releases import infer_release, metadata_version_text
 from ktui.frozen import frozen
 
@@ -77,7 +77,7 @@ class CreateAclsOperation(AclChangeOperation[CreateAcls]):
         )
         return PlanDraft(
             CreateAcls(new, change.entries),
-            request=f"CreateAcls: {format_count(len(new), 'ACL')}",
+            request=f"CreateAcls: {counted(len(new), 'ACL')}",
             undo=undo,
             warnings=tuple(_plan_warnings(new, existing, has_cidr)),
             facts=acl_diff_lines(new, "+"),

@@ -14,7 +14,6 @@ from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
 from ktui.adapters.changes.shell import create_topic_args, format_ktui_command, topic_spec_args
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topic_spec import (
     CreateTopic,
     create_topic_errors,
@@ -44,6 +43,7 @@ from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Values
 from ktui.adapters.polling.scope import CHANGE, Scope
@@ -153,9 +153,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         """Return the message for a successful dry run, with the partition count and replication factor if known."""
         count, factor = answer.partitions, answer.replication_factor
         shape = (
-            f" with {format_count(count, 'partition')} and replication factor {factor}"
-            if count and factor
-            else ""
+            f" with {counted(count, 'partition')} and replication factor {factor}" if count and factor else ""
         )
         return f"{change.name} can be created{shape}. Nothing was created."
 
@@ -194,7 +192,7 @@ def _check_assigned_brokers_are_up(change: CreateTopic, identity: ClusterInfo) -
 def _describe_request(change: CreateTopic, defaults: TopicDefaults) -> str:
     """Summarize the requested name, partition count, replication factor and configs for the plan."""
     if change.assignment is not None:
-        return f"{change.name}, {format_count(len(change.assignment), 'partition')} with a manual assignment"
+        return f"{change.name}, {counted(len(change.assignment), 'partition')} with a manual assignment"
     numbers = (
         ("partitions", change.partitions, defaults.partitions),
         ("replication factor", change.replication_factor, defaults.replication_factor),
@@ -217,7 +215,7 @@ def _build_evidence(
     if topic is not None:
         reason = "the topic exists, but without the requested partitions and replicas"
         factor = len(topic.partitions[0].replicas) if topic.partitions else 0
-        shape = f"{format_count(len(topic.partitions), 'partition')}, replication factor {factor}"
+        shape = f"{counted(len(topic.partitions), 'partition')}, replication factor {factor}"
     return observed.evidence(
         lost,
         topic is not None and _matches_request(topic, change),

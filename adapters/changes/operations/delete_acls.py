@@ -20,10 +20,10 @@ from ktui.adapters.changes.change import Confirmation, DocumentedChange, Permiss
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.shell import format_ktui_command
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import counted
 from ktui.frozen import frozen
 
 
@@ -55,7 +55,7 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
         if len(names) == 1:
             return Confirmation.name(names[0])
         count = len(change.entries)
-        return Confirmation.phrase(f"delete {count:,} ACLs", f"delete {format_count(count, 'rule')}")
+        return Confirmation.phrase(f"delete {count:,} ACLs", f"delete {counted(count, 'rule')}")
 
     def split_into_commands(self, change: DeleteAcls) -> tuple[DeleteAcls, ...]:
         """Return one part per ACL if the ACLs, such as those marked in the console, do not fit one command."""
@@ -84,7 +84,7 @@ class DeleteAclsOperation(AclChangeOperation[DeleteAcls]):
         )
         return PlanDraft(
             DeleteAcls(found, change.entries),
-            request=f"DeleteAcls: {format_count(len(found), 'ACL')}",
+            request=f"DeleteAcls: {counted(len(found), 'ACL')}",
             undo=undo,
             warnings=(*missing, *_plan_warnings(found, existing)),
             facts=acl_diff_lines(found, "-"),

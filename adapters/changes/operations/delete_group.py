@@ -29,12 +29,12 @@ from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.groups.model import GroupType
 from ktui.adapters.groups.requests.delete_groups import delete_group
@@ -109,10 +109,7 @@ async def draft_deletion(admin: AdminClient, change: DeleteGroup, state: Current
     """Draft the deletion of a group. Raises RequestError if the group has members."""
     reject_active_group(state, f"{change.group} was not deleted")
     topics = _committed_topics(state)
-    summary = (
-        f"{format_count(len(state.offsets), 'offset')} on "
-        f"{format_count(len(topics), 'topic')} will be deleted"
-    )
+    summary = f"{counted(len(state.offsets), 'offset')} on {counted(len(topics), 'topic')} will be deleted"
     if state.unseen is not None:
         summary = f"Cannot list all the offsets that will be deleted: {state.unseen}"
     elif await may_have_hidden_offsets(admin, state):

@@ -19,7 +19,6 @@ from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, Offset
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -27,6 +26,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.groups.requests.delete_groups import delete_offsets
 from ktui.adapters.parsing.fields import Field
@@ -96,7 +96,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
         return PlanDraft(
             replace(change, offsets=chosen),
-            request=f"OffsetDelete: {change.group}, {format_count(len(chosen), 'partition')}",
+            request=f"OffsetDelete: {change.group}, {counted(len(chosen), 'partition')}",
             undo="Restore the previous offsets with `ktui group reset`. The plan and the audit log list those "
             "offsets.",
             facts=tuple(f"{topic} {index}   {offset:,} → none" for topic, index, offset in chosen[:200]),
@@ -131,7 +131,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     def success_message(self, change: DeleteGroupOffsets) -> str:
         """Return the success message."""
-        return f"Deleted {format_count(len(change.offsets), 'offset')} from group {change.group}."
+        return f"Deleted {counted(len(change.offsets), 'offset')} from group {change.group}."
 
     def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return a failure reason if the group is still consuming the partition's topic, or None for other errors."""

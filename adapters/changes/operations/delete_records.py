@@ -24,7 +24,7 @@ from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContex
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import check_topic_unchanged, format_count, require_topic
+from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
@@ -47,6 +47,7 @@ from ktui.adapters.common.errors import (
     NothingToDoError,
     RequestError,
 )
+from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, OneOf, Values, parse_whole_number, parse_zoned_timestamp
 from ktui.adapters.parsing.timestamps import format_timestamp_ms, future_time_warning, iso_utc
@@ -178,8 +179,8 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         unread = await read_unread_warnings(context, topic, deleted)
         return PlanDraft(
             replace(change, before=before, topic_id=topic.id),
-            request=f"DeleteRecords: {change.topic}, {format_count(deleted_count, 'offset')} in "
-            f"{format_count(len(before), 'partition')}",
+            request=f"DeleteRecords: {change.topic}, {counted(deleted_count, 'offset')} in "
+            f"{counted(len(before), 'partition')}",
             undo="not possible. Deleted records cannot be recovered.",
             receiver="the leader of each partition",
             facts=tuple(_plan_lines(bounds)),
@@ -239,9 +240,9 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
     }
     unknown = [str(index) for index in results if index not in responses and index not in unsent]
     done = len(responses) - len(rejected)
-    summary = f"Deleted records in {done} of {format_count(len(results), 'partition')}"
+    summary = f"Deleted records in {done} of {counted(len(results), 'partition')}"
     if unknown:
-        named = f"partition{'s' if len(unknown) > 1 else ''} {', '.join(unknown[:10])}"
+        named = f"{plural(len(unknown), 'partition')} {', '.join(unknown[:10])}"
         rest = f" {summary}." if len(results) > len(unknown) else ""
         return ChangeEvidence(
             lost, False, unknown=f"It is unknown whether records were deleted in {named}.{rest}"
@@ -257,7 +258,7 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
             lost, True, done=f"{summary}. Partition {index} failed: {reason}.", is_whole=False
         )
     until = f", up to {change.time_text}" if change.time_text else ""
-    text = f"Deleted the oldest records from {format_count(len(responses), 'partition')} of {change.topic}{until}."
+    text = f"Deleted the oldest records from {counted(len(responses), 'partition')} of {change.topic}{until}."
     return ChangeEvidence(lost, True, done=text)
 
 
@@ -403,7 +404,7 @@ def _plan_warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
         yield f"Records written before {change.time_text} will be deleted.{future_time_warning(change.time_ms)}"
     emptied = [index for index, (first, cutoff, end) in bounds.items() if cutoff == end > first]
     if emptied:
-        yield f"{format_count(len(emptied), 'partition')} will be left empty."
+        yield f"{counted(len(emptied), 'partition')} will be left empty."
     yield "Consumer groups that have not read these records will miss them and fall back to auto.offset.reset."
 
 

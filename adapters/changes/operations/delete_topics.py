@@ -31,12 +31,13 @@ from ktui.adapters.changes.operations.delete_topic import (
     take_planned_backups,
 )
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
-from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
@@ -165,6 +166,6 @@ def write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:
 def _plan_line(topic: DeleteTopic, impact: TopicImpact) -> str:
     """Return a line with the topic's partition count, size and number of offsets."""
     size = "size unknown" if impact.size_bytes is None else f"{impact.size_bytes:,} bytes"
-    offsets = "offsets unknown" if impact.offsets is None else format_count(impact.offsets, "offset")
+    offsets = "offsets unknown" if impact.offsets is None else counted(impact.offsets, "offset")
     records = "no records" if impact.is_empty else offsets
-    return f"{topic.name}   {format_count(impact.partitions or 0, 'partition')}   {size}   {records}"
+    return f"{topic.name}   {counted(impact.partitions or 0, 'partition')}   {size}   {records}"

@@ -19,13 +19,13 @@ from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.elect_leaders import elect_preferred
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
@@ -114,7 +114,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
             chosen.setdefault(topic, []).append(index)
         return PlanDraft(
             ElectLeaders({topic: tuple(indexes) for topic, indexes in chosen.items()}),
-            request=f"ElectLeaders (preferred): {format_count(len(electable), 'partition')}",
+            request=f"ElectLeaders (preferred): {counted(len(electable), 'partition')}",
             undo="not possible. Leadership moves again automatically when a broker goes down.",
             facts=tuple(_plan_lines(electable)),
             warnings=tuple(_plan_warnings(candidates, electable)),
@@ -147,9 +147,9 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         )
         done = 0 if pending is UNKNOWN else len(requested) - len(pending) - len(rejected)
         summary = (
-            format_count(done, "partition")
+            counted(done, "partition")
             if done == len(requested)
-            else f"{done:,} of {format_count(len(requested), 'partition')}"
+            else f"{done:,} of {counted(len(requested), 'partition')}"
         )
         reason = "the current leaders cannot be read" if pending is UNKNOWN else "no leader has changed yet"
         return ChangeEvidence(
@@ -228,7 +228,7 @@ def _plan_warnings(
     yield "Producers and consumers of these partitions will switch to another broker. Expect a short pause."
     skipped = len(candidates) - len(electable)
     if skipped:
-        yield f"Skipping {format_count(skipped, 'partition')} whose preferred leader is not in sync."
+        yield f"Skipping {counted(skipped, 'partition')} whose preferred leader is not in sync."
 
 
 def _format_failure(key: tuple[str, int], result: ChangeResult) -> str:

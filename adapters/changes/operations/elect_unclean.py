@@ -32,7 +32,7 @@ from ktui.adapters.changes.operations.elect_leaders import MAX_ELECTION_PARTITIO
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.elect_leaders import elect_unclean
@@ -40,6 +40,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import NO_LEADER, partitions
 from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.rates.last_offsets import LastEndOffsets
@@ -126,7 +127,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
         )
         return PlanDraft(
             replace(change, partitions=electable, forecasts=forecasts, topic_id=topic.id),
-            request=f"ElectLeaders (unclean): {format_count(len(electable), 'partition')}",
+            request=f"ElectLeaders (unclean): {counted(len(electable), 'partition')}",
             undo="not possible. The other replicas truncate their logs to match the new leader.",
             facts=tuple(plan_text.plan_facts(topic.name, forecasts)),
             warnings=tuple(
@@ -271,7 +272,7 @@ def _outcome_message(change: ElectUnclean, elected: Sequence[ElectionForecast]) 
     if len(change.partitions) == 1 and elected and (leader := elected[0].leader):
         summary = f"Broker {leader.broker} now leads {change.topic}-{change.partitions[0]}."
     else:
-        total = format_count(len(change.partitions), "partition")
+        total = counted(len(change.partitions), "partition")
         summary = f"Elected a leader for {len(elected):,} of {total} of {change.topic}."
     return f"{summary} {plan_text.total_loss(elected)}"
 

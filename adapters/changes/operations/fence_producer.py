@@ -27,7 +27,6 @@ from ktui.adapters.changes.evidence import ChangeEvidence, Proof, with_message
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -45,6 +44,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     WrongClusterError,
 )
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
 from ktui.adapters.parsing.timestamps import iso_utc
@@ -357,9 +357,9 @@ def _plan_lines(transaction: Transaction) -> Iterator[str]:
     yield f"transaction open{since}   → aborted"
     by_topic = Counter(topic for topic, _ in sorted(transaction.partitions))
     for topic, count in list(by_topic.items())[:_MAX_PLAN_LINES]:
-        yield f"{topic}   {format_count(count, 'partition')}"
+        yield f"{topic}   {counted(count, 'partition')}"
     if len(by_topic) > _MAX_PLAN_LINES:
-        yield f"and {format_count(len(by_topic) - _MAX_PLAN_LINES, 'more topic')}"
+        yield f"and {counted(len(by_topic) - _MAX_PLAN_LINES, 'more topic')}"
 
 
 def _plan_warnings(transaction: Transaction, offline: Sequence[TopicPartition]) -> Iterator[str]:

@@ -21,7 +21,6 @@ from ktui.adapters.changes.key_placement import AUTO, KeyPlacement, sample_key_p
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft, TopicImpact
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.remote_metadata import (
     OVERRIDE,
     remote_metadata_refusals,
@@ -39,6 +38,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import (
     Field,
@@ -220,7 +220,7 @@ class ProduceOperation(Operation[Produce]):
         key_warnings = () if placement is None else tuple(placement.warnings(change.partitioner))
         leaderless = len(topic.leaderless)
         warning = (
-            f"{leaderless} of {format_count(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "
+            f"{leaderless} of {counted(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "
             "offline (no leader)."
         )
         return PlanDraft(
@@ -367,7 +367,7 @@ def _first_unacknowledged_text(first: int) -> str:
 
 def _written_count_text(tally: ProduceProgress) -> str:
     """Return a phrase such as "Wrote 3 records"."""
-    return f"Wrote {tally.records:,} record{'' if tally.records == 1 else 's'}"
+    return f"Wrote {counted(tally.records, 'record')}"
 
 
 async def _require_topic(admin: AdminClient, change: Produce) -> TopicDescription:

@@ -65,7 +65,6 @@ from ktui.adapters.changes.reassignments.throttle import (
     CLEAR_THROTTLE_COMMAND,
 )
 from ktui.adapters.changes.shell import with_connection_args
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -80,6 +79,7 @@ from ktui.adapters.common.errors import (
     NothingToDoError,
     RequestError,
 )
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.fields import Values
 from ktui.adapters.placement.model import DEFAULT_LIMIT, Move, PlacementPlan, Replicas
 from ktui.adapters.placement.notes import name_brokers
@@ -229,7 +229,7 @@ class ReassignOperation(Operation[Reassign]):
         return PlanDraft(
             await _with_files(context, replace(change, before=current, earlier_rates=rates), original),
             request="AlterPartitionReassignments: "
-            f"{format_count(len(change.moves), 'partition')}{_throttle_suffix(change)}",
+            f"{counted(len(change.moves), 'partition')}{_throttle_suffix(change)}",
             undo="While the reassignment is running, cancel it. After it completes, reassign with the rollback "
             "file that ktui saves.",
             facts=tuple(_plan_lines(change, current)),
@@ -484,7 +484,7 @@ async def _wait_for_completion(
         text = "The reassignments are no longer running, but the current replica assignments cannot be read."
         # An accepted reassignment may have been cancelled since.
         return ChangeEvidence(text, False, notes=removal.notes)
-    text = f"Reassigned {format_count(len(accepted) - len(incomplete), 'partition')}."
+    text = f"Reassigned {counted(len(accepted) - len(incomplete), 'partition')}."
     evidence = ChangeEvidence(
         lost,
         not incomplete,
@@ -514,7 +514,7 @@ def _started_evidence(change: Reassign, count: int, lost: str | None) -> ChangeE
         lost,
         False,
         unknown="It is unknown whether the reassignment has started.",
-        unseen=f"Started reassigning {format_count(count, 'partition')}.",
+        unseen=f"Started reassigning {counted(count, 'partition')}.",
         pending=OutcomeState.STARTED,
         notes=tuple(_remaining_throttle_notes(change)),
     )
@@ -551,17 +551,17 @@ def _plan_warnings(
     copies = sum(len(set(new) - set(current[key])) for key, new in change.moves.items())
     if copies and change.throttle is None:
         yield (
-            f"{format_count(copies, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
+            f"{counted(copies, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
             "clients."
         )
     if change.moves_per_broker is not None:
         yield (
-            f"Each broker gets at most {format_count(change.moves_per_broker, 'move')} at once in each direction. "
+            f"Each broker gets at most {counted(change.moves_per_broker, 'move')} at once in each direction. "
             f"Keep ktui running, or continue later with: {RESUME_COMMAND}"
         )
     fewer = sum(len(new) < len(current[key]) for key, new in change.moves.items())
     if fewer:
-        yield f"{format_count(fewer, 'partition')} will end up with fewer replicas."
+        yield f"{counted(fewer, 'partition')} will end up with fewer replicas."
     if running is UNKNOWN:
         yield "The rollback file may include replicas that another reassignment is still adding."
     already = 0 if running is UNKNOWN else len(change.moves.keys() & running.keys())
@@ -574,7 +574,7 @@ def _plan_warnings(
             "replaces the running one."
         )
     elif already:
-        yield f"This replaces the running reassignment of {format_count(already, 'partition')}."
+        yield f"This replaces the running reassignment of {counted(already, 'partition')}."
 
 
 def _down_broker_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
@@ -582,7 +582,7 @@ def _down_broker_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
     if down:
         count = sum(not set(down).isdisjoint(new) for new in change.moves.values())
         named = brokers_with_verb(down).capitalize()
-        yield f"{named} down: replicas of {format_count(count, 'partition')} will stay there, out of sync."
+        yield f"{named} down: replicas of {counted(count, 'partition')} will stay there, out of sync."
         yield "Kafka might not complete those reassignments until the replicas there are back in sync."
 
 
@@ -629,7 +629,7 @@ def _throttle_warnings(change: Reassign, existing: ExistingRates, busy: frozense
     if change.throttle < _LOW_THROTTLE:
         hours = round(_GIGABYTE / change.throttle / 3_600)
         yield (
-            f"At {format_count(change.throttle, 'byte')} per second, copying 1 GB takes {hours:,} hours. For 20 MB per "
+            f"At {counted(change.throttle, 'byte')} per second, copying 1 GB takes {hours:,} hours. For 20 MB per "
             "second, use 20M."
         )
     if existing.unread:

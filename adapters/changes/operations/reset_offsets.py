@@ -40,7 +40,7 @@ from ktui.adapters.changes.groups.reset_change import (
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
-from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -50,6 +50,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
@@ -173,7 +174,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         )
         return PlanDraft(
             replace(change, moves=moves, stays=stays),
-            request=f"OffsetCommit: {change.group}, {format_count(len(moves), 'partition')}",
+            request=f"OffsetCommit: {change.group}, {counted(len(moves), 'partition')}",
             undo=_NEW_GROUP_UNDO if state.is_new else _UNDO,
             warnings=(*_leading_warnings(change, state), *skipped, *running, *warnings, *targets.warnings),
             facts=tuple(_plan_lines(moves, targets.ends, len(keys), unread)),
@@ -216,7 +217,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     def success_message(self, change: ResetOffsets) -> str:
         """Return the success message."""
         to = f" to {change.time_text}" if change.time_text else ""
-        return f"Reset the offsets of {change.group} in {format_count(len(change.moves), 'partition')}{to}."
+        return f"Reset the offsets of {change.group} in {counted(len(change.moves), 'partition')}{to}."
 
     def refusal_reason(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return a failure reason if the group has gained members, or None for other errors."""
@@ -364,7 +365,7 @@ def _plan_lines(
     if len(moves) > _MAX_PLAN_LINES:
         yield f"and {len(moves) - _MAX_PLAN_LINES:,} more"
     if len(moves) < partition_count:
-        yield f"{format_count(partition_count - len(moves), 'partition')} already at the target offset"
+        yield f"{counted(partition_count - len(moves), 'partition')} already at the target offset"
 
 
 async def _describe_group(admin: AdminClient, change: ResetOffsets) -> CurrentGroup:

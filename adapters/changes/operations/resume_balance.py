@@ -25,7 +25,7 @@ from ktui.adapters.changes.reassignments.balance_operation import (
 from ktui.adapters.changes.reassignments.balance_request import PACE_FIELDS, RequestedSettings, settings_args
 from ktui.adapters.changes.reassignments.batched.journal import BatchSettings, MoveJournal
 from ktui.adapters.changes.reassignments.batched.runner import run_moves
-from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.fields import Values
 from ktui.adapters.placement.model import Move
 from ktui.frozen import frozen
@@ -117,7 +117,7 @@ def _facts(journal: MoveJournal, settings: BatchSettings) -> Iterator[str]:
     if journal.is_abandoned:
         yield "This balance was cancelled. Resuming only finishes the cancellation."
         return
-    yield f"The balance had moved {len(journal.done):,} of {format_count(len(journal.moves), 'partition')}."
+    yield f"The balance had moved {len(journal.done):,} of {counted(len(journal.moves), 'partition')}."
     if remaining := journal.remaining:
         yield f"Moves the remaining {describe_work(remaining)}."
         yield from pace_facts(remaining, settings)

@@ -35,7 +35,7 @@ from ktui.adapters.changes.groups.readers import find_consuming_groups
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
-from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics.remote_metadata import (
     remote_metadata_warnings,
 )
@@ -52,6 +52,7 @@ from ktui.adapters.common.errors import (
     RequestError,
     UnknownOutcomeError,
 )
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.dead_letters.journal import (
@@ -401,7 +402,7 @@ def _all_sent_evidence(change: SendBack, notes: tuple[str, ...]) -> ChangeEviden
         message = f"{_sent_summary(change)}, but there may be more. {' '.join(change.choice.unread)}"
         return acknowledged_evidence(message, is_whole=False, notes=notes)
     if change.choice.left and len(change.choice.letters) != change.first:
-        others = format_count(change.choice.left.total(), "other dead letter")
+        others = counted(change.choice.left.total(), "other dead letter")
         return acknowledged_evidence(
             f"{_sent_summary(change)}. {others} could not be sent.", is_whole=False, notes=notes
         )

@@ -32,12 +32,12 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.changes.shell import format_ktui_command
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.broker_loggers import alter_logger
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
@@ -222,7 +222,7 @@ def _plan_facts(levels: Mapping[str, str], change: SetLogLevel, *, has_lock: boo
     """Yield the old and new level, the number of other affected loggers, and how long the level lasts."""
     yield f"{change.logger}   {levels[change.logger]} → {describe_level(change.level)}"
     if inheritors := count_inheritors(levels, change.logger):
-        yield f"This also affects up to {format_count(inheritors, 'logger')} below it."
+        yield f"This also affects up to {counted(inheritors, 'logger')} below it."
     if change.duration_ms is None:
         yield "The level lasts until the broker restarts."
     else:

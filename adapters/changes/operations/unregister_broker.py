@@ -23,7 +23,6 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.refusals import refusal_error
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -32,6 +31,7 @@ from ktui.adapters.client.requests.unregister_broker import unregister_broker
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.frozen import frozen
 
@@ -144,6 +144,6 @@ def _plan_warnings(change: UnregisterBroker, share: BrokerShare | None) -> Itera
     )
     if share is not None and share.replicas:
         yield (
-            f"Broker {change.broker} still has {format_count(share.replicas, 'replica')} assigned. Its replicas "
+            f"Broker {change.broker} still has {counted(share.replicas, 'replica')} assigned. Its replicas "
             "will stay out of sync until the broker returns or you reassign the partitions."
         )

@@ -30,6 +30,7 @@ from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import and_more
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
@@ -207,5 +208,5 @@ def format_quota_list(key: str, quotas: Sequence[Quota]) -> str:
         f"{entity_text(quota.entity)} ({value_text(key, quota.limits[key])})"
         for quota in quotas[:_MAX_LISTED_QUOTAS]
     ]
-    more = f" and {len(quotas) - _MAX_LISTED_QUOTAS:,} more" if len(quotas) > _MAX_LISTED_QUOTAS else ""
+    more = and_more(len(quotas) - _MAX_LISTED_QUOTAS)
     return f"{', '.join(entries)}{more}"

@@ -23,9 +23,9 @@ from ktui.adapters.changes.reassignments.batched.journal_file import find_journa
 from ktui.adapters.changes.reassignments.batched.meter import format_estimate
 from ktui.adapters.changes.reassignments.batched.outcome import interruption_text
 from ktui.adapters.changes.reassignments.broker_rates import ExistingRates, format_rate, lowest_rate
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.sizes import format_size
 from ktui.adapters.placement.model import Move
 
@@ -93,7 +93,7 @@ def describe_work(moves: Sequence[Move]) -> str:
     """Return a phrase such as `12 partitions of 3 topics, 4.0 GiB`."""
     total = copied_bytes(moves)
     copied = "size unknown" if total is None else format_size(total)
-    return f"{format_count(len(moves), 'partition')} of {format_count(len(moved_topics(moves)), 'topic')}, {copied}"
+    return f"{counted(len(moves), 'partition')} of {counted(len(moved_topics(moves)), 'topic')}, {copied}"
 
 
 def estimate_seconds(moves: Sequence[Move], throttle: int | None) -> float | None:

@@ -12,10 +12,10 @@ from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS, ThrottleC
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.common.formats import format_throughput
 from ktui.frozen import frozen
 
 CHANGED_BY_OTHERS: Final = "left as found, because someone else changed or removed the throttle rate"
-_SMALLEST_IN_MB: Final = 100_000
 
 
 class BrokerRates(NamedTuple):
@@ -106,7 +106,7 @@ def unrestored_notes(before: Mapping[int, ThrottleConfigs], state: str) -> Itera
 
 def format_rate(bytes_per_s: int) -> str:
     """Format a throttle in the decimal units in which it is typed."""
-    return f"{bytes_per_s / 1e6:,.6g} MB/s" if bytes_per_s >= _SMALLEST_IN_MB else f"{bytes_per_s:,} bytes/s"
+    return format_throughput(bytes_per_s, is_exact=True)
 
 
 def changed_by_others(

@@ -12,10 +12,10 @@ from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.reassignments.move_throttle import ReassignmentThrottle
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import Replicas
 
 _POLL_INTERVAL_FACTOR: Final = 5
@@ -42,7 +42,7 @@ async def wait_for_reassignments(
         if moving:
             deadline = context.patience.deadline()
             done = len(asked) - len(moving)
-            context.report_waiting(f"Reassigning: {done:,} of {format_count(len(asked), 'partition')} done.")
+            context.report_waiting(f"Reassigning: {done:,} of {counted(len(asked), 'partition')} done.")
             await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
             continue
         # If a partition is neither moving nor in place, the metadata may just be stale.

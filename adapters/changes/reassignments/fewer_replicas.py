@@ -16,6 +16,7 @@ from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.formats import first_few
 from ktui.adapters.placement.model import Replicas
 
 _MIN_ISR: Final = "min.insync.replicas"
@@ -40,7 +41,9 @@ async def check_fewer_replicas(
     for topic, factor in factors.items():
         for warning in _warnings(factor, min_isrs.get(topic), is_strict):
             topics_by_warning.setdefault(warning, []).append(topic)
-    warnings = tuple(f"{_format_names(topics)}: {warning}" for warning, topics in topics_by_warning.items())
+    warnings = tuple(
+        f"{first_few(topics, _MAX_NAMED_TOPICS)}: {warning}" for warning, topics in topics_by_warning.items()
+    )
     # A partition that is already below its min ISR has no such writes to lose.
     stopped = {
         topic
@@ -50,7 +53,7 @@ async def check_fewer_replicas(
     if not (is_strict and stopped):
         return warnings, ()
     reason = (
-        f"Nothing was reassigned: every acks=all write to {_format_names(sorted(stopped))} would fail. "
+        f"Nothing was reassigned: every acks=all write to {first_few(sorted(stopped), _MAX_NAMED_TOPICS)} would fail. "
         f"Lower {_MIN_ISR} first, or pass --ignore-min-isr to partition reassign."
     )
     return warnings, (GuardRefusal(GuardName.MIN_ISR, reason),)
@@ -74,8 +77,3 @@ async def _read_min_isrs(admin: AdminClient, topics: Collection[str]) -> dict[st
         if not isinstance(configs, RequestError) and _MIN_ISR in configs
     }
     return {topic: int(text) for topic, text in texts.items() if text.isdecimal()}
-
-
-def _format_names(topics: list[str]) -> str:
-    more = len(topics) - _MAX_NAMED_TOPICS
-    return ", ".join(topics[:_MAX_NAMED_TOPICS]) + (f" and {more:,} more" if more > 0 else "")

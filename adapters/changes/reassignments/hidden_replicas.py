@@ -12,10 +12,10 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.missing import classify_missing_topics
+from ktui.adapters.common.formats import counted
 from ktui.frozen import frozen
 
 _TIMEOUT_S: Final = 10.0
@@ -50,9 +50,9 @@ async def check_hidden_replicas(
         )
     if not held:
         return None
-    partitions = format_count(sum(held.values()), "partition")
+    partitions = counted(sum(held.values()), "partition")
     remain = "remains" if sum(held.values()) == 1 else "remain"
-    topics = format_count(len(held), "topic")
+    topics = counted(len(held), "topic")
     return HiddenReplicasWarning(
         f"{partitions} {remain} on broker {broker}, in {topics} that you are not authorized to describe."
     )

@@ -11,7 +11,6 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.evidence import with_message
 from ktui.adapters.changes.reassignments.partition_selection import RunningReassignments
 from ktui.adapters.changes.reassignments.progress import fetch_reassignments
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
@@ -20,6 +19,7 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, WrongClusterError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import BrokerLayout, ClusterLayout, PartitionLayout, PartitionState
 from ktui.adapters.placement.notes import name_brokers
 
@@ -159,6 +159,6 @@ def _hidden_topics_note(snapshot: ClusterSnapshot, reports: Mapping[int, LogDirs
     }
     if hidden:
         yield (
-            f"The disks hold {format_count(len(hidden), 'topic')} that you are not authorized to describe, or that "
+            f"The disks hold {counted(len(hidden), 'topic')} that you are not authorized to describe, or that "
             "were just created or deleted. That data counts toward disk usage, but does not move."
         )

@@ -8,6 +8,7 @@ from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.formats import counted
 
 _SAFE_REPLICAS = 3
 
@@ -49,7 +50,7 @@ def _create_warnings(
     if factor is not None and factor > len(live_brokers):
         yield (
             f"Replication factor {factor} is too high: the cluster has only "
-            f"{_format_broker_count(len(live_brokers))} up."
+            f"{counted(len(live_brokers), 'broker')} up."
         )
     if factor == 1:
         yield (
@@ -144,10 +145,6 @@ def replica_brokers(replicas: Iterable[Iterable[int]]) -> set[int]:
 def missing_brokers(holders: Iterable[int], identity: ClusterInfo) -> list[int]:
     """Return the sorted IDs of the given brokers that are not active."""
     return sorted(set(holders) - identity.brokers.keys())
-
-
-def _format_broker_count(number: int) -> str:
-    return "1 broker" if number == 1 else f"{number} brokers"
 
 
 def brokers_with_verb(brokers: Collection[int]) -> str:

@@ -19,6 +19,7 @@ import cramjam
 
 from ktui.adapters.client.protocol.primitive_types import uvarint
 from ktui.adapters.common.errors import NotSupportedError, ProtocolError
+from ktui.adapters.common.formats import format_limit
 
 MAX_DECOMPRESSED_BYTES: Final = 64 << 20
 """The maximum decompressed size of a batch. Larger batches are skipped, to bound memory use."""
@@ -48,7 +49,7 @@ class BatchTooLargeError(ProtocolError):
 
     def __init__(self, size: int) -> None:
         super().__init__(
-            f"a compressed batch of {size:,} bytes would decompress to more than {MAX_DECOMPRESSED_BYTES >> 20} MiB"
+            f"a compressed batch of {size:,} bytes would decompress to more than {format_limit(MAX_DECOMPRESSED_BYTES)}"
         )
 
 

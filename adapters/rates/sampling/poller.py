@@ -12,6 +12,7 @@ from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, broker_location
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps, run_steps
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.last_offsets import LastEndOffsets
@@ -202,7 +203,7 @@ class RatesPoller(Poller):
         forbidden = sorted(name for name, code in error_codes.items() if code in AUTHORIZATION_ERRORS)
         where = f"topics on broker {leader}"
         if forbidden:
-            more = f" and {len(forbidden) - 1} more" if len(forbidden) > 1 else ""
+            more = and_more(len(forbidden) - 1)
             self.state.set_fault(self.what, where, f"{forbidden[0]}{more}: needs Describe on the topic")
         else:
             self.state.clear_fault(self.what, where)

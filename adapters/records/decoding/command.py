@@ -23,6 +23,7 @@ from typing import Final
 from ktui.adapters.common.data_formats import DecoderCommand
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import parse_json_last_wins
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES
 
 RESPONSE_TIMEOUT_S: Final = 10.0
@@ -124,7 +125,9 @@ class DecoderProcess:
                 if stdout in ready:
                     line += _read_output(process, stdout, is_request_sent=not unsent)
                     if len(line) > MAX_WHOLE_BYTES:
-                        raise DecoderCommandError(f"wrote a line of more than {MAX_WHOLE_BYTES >> 20} MiB")
+                        raise DecoderCommandError(
+                            f"wrote a line of more than {format_limit(MAX_WHOLE_BYTES)}"
+                        )
                 if stdin in ready and not (unsent := _write_some(stdin, unsent)):
                     selector.unregister(stdin)
         return line

@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.data_formats import DecoderCommand, find_decoder_command
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.records.decoding.command import (
     UNDECODED,
     DecoderCommandError,
@@ -40,7 +41,7 @@ class CommandReader:
     def read(self, process: DecoderProcess, data: bytes) -> DecodedText | None:
         """Return the decoded data, or None if there is no output yet. Raises ValueError if it cannot be decoded."""
         if len(data) > MAX_WHOLE_BYTES:
-            raise ValueError(f"too large to decode (over {MAX_WHOLE_BYTES >> 20} MiB)")
+            raise ValueError(f"too large to decode (over {format_limit(MAX_WHOLE_BYTES)})")
         output = self._prepared.get((process, data))
         output = process.cached(data) if output is None else output
         if output == UNDECODED:

@@ -17,6 +17,7 @@ from ktui.adapters.client.protocol.compression import GZIP, ZSTD, decompress_up_
 from ktui.adapters.common.data_formats import DataFormat
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.exact_json import parse_json_last_wins
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.schema_ids import has_schema_prefix
 from ktui.adapters.records.decoding.connect_json import ENVELOPE_START
 from ktui.adapters.records.decoding.plain import read_as, read_plain
@@ -74,7 +75,7 @@ def read_format(
     if not needs_format(data, form, part):
         return None
     if len(data) > max_bytes:
-        raise ValueError(f"too large to decode (over {max_bytes >> 20} MiB)")
+        raise ValueError(f"too large to decode (over {format_limit(max_bytes)})")
     match form:
         case DataFormat.AUTO:
             return _detect(data, part, max_bytes)
@@ -166,7 +167,7 @@ def _read_compressed(data: bytes, form: DataFormat, max_bytes: int) -> DecodedTe
     except ValueError:
         raise ValueError(f"not valid {form}") from None
     if content is None:
-        raise ValueError(f"too large to decompress (over {max_bytes >> 20} MiB)")
+        raise ValueError(f"too large to decompress (over {format_limit(max_bytes)})")
     reading = (_read_json(content) or read_plain(content)) if is_text(content) else _detect_msgpack(content)
     if reading is None:
         raise ValueError(f"unknown binary format inside {form}")

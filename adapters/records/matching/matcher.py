@@ -11,6 +11,7 @@ from ktui.adapters.client.batches.compiled_reader import first_key_and_value, pl
 from ktui.adapters.common.data_formats import DataFormat, RecordFormats
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.formats import read_scalar
@@ -205,7 +206,7 @@ class DisplayMatcher:
                     is_partial = (
                         self._is_count_partial if reader is self._values else self._records_to_decode <= 0
                     )
-                    amount = f"{'At least ' * is_partial}{count:,} {reader.part}{'s' * (count != 1)}"
+                    amount = f"{'At least ' * is_partial}{counted(count, reader.part)}"
                     mostly = ". The most common reason:" if len(reader.reasons) > 1 else ":"
                     yield f"{amount} could not be decoded{mostly} {reason}."
                 elif not has_matches:

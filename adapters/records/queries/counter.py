@@ -12,6 +12,7 @@ from sys import getsizeof
 from typing import Final, cast
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.records.queries.field_reader import time_ms, time_value
 from ktui.adapters.records.queries.json_values import Selected
 from ktui.adapters.records.query_spec import Absence, FieldValue, GroupCount, RecordCounts, RecordField
@@ -52,7 +53,8 @@ class GroupCounter:
                 if self._bytes > MAX_GROUP_BYTES:
                     raise ConfigError(
                         f"Too many distinct values: {len(self._counts):,} groups fill the memory limit of "
-                        f"{MAX_GROUP_BYTES >> 20} MiB. Narrow the search, or export it as CSV and count in a database."
+                        f"{format_limit(MAX_GROUP_BYTES)}. Narrow the search, or export it as CSV and count in a "
+                        "database."
                     )
                 self._literals.update(value for value in values if isinstance(value, str) and value[0] != '"')
                 self._has_undecodable |= Absence.UNDECODABLE in values

@@ -10,6 +10,7 @@ from operator import attrgetter
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted, format_limit
 from ktui.adapters.records.record import Record, TimestampType
 
 MAX_LATEST_BYTES: Final = 256 << 20
@@ -61,7 +62,8 @@ class LatestRecords:
         if self._bytes > MAX_LATEST_BYTES:
             raise ConfigError(
                 f"Too many keys: the latest records of {sum(self.matches.values()):,} keys fill the memory limit "
-                f"of {MAX_LATEST_BYTES >> 20} MiB. Narrow the search with a filter, or read one partition at a time."
+                f"of {format_limit(MAX_LATEST_BYTES)}. Narrow the search with a filter, or read one partition "
+                "at a time."
             )
 
     def __iter__(self) -> Iterator[Record]:
@@ -79,7 +81,7 @@ class LatestRecords:
     def hints(self) -> Iterator[str]:
         """Yield sentences about the records that have no single latest value."""
         if count := self._without_key:
-            yield f"Skipped {count:,} record{'s' * (count != 1)} without a key."
+            yield f"Skipped {counted(count, 'record')} without a key."
         if count := sum(map(self._count_split_keys, self.matches)):
             yield (
                 f"{count:,} {'key is' if count == 1 else 'keys are'} in more than one partition. "

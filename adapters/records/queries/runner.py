@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import plural
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.parsing.safe_regex import RegexTimeoutError
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -156,7 +157,7 @@ class QueryRunner:
         for batch in in_batches(latest):
             await self._emit(batch if limit is None else batch[: limit - self._matches.total()])
             if self._matches.total() == limit:
-                self._end_early(StopReason.MAX, f"Stopped after {limit} matching record{'s' * (limit != 1)}.")
+                self._end_early(StopReason.MAX, f"Stopped after {limit} matching {plural(limit, 'record')}.")
                 return
             await asyncio.sleep(0)
 

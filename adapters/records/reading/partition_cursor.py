@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.client.requests.fetch_wire import NOTHING
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.records.tail_snapshot import PartitionPosition
 from ktui.aliases import method_aliases
 
@@ -201,5 +202,5 @@ def format_partitions(partitions: Sequence[int]) -> str:
     """Format a list of partitions as `Partition 3` or `Partitions 0, 1, 2, 3, 4, 5 and 3 more`."""
     if len(partitions) == 1:
         return f"Partition {partitions[0]}"
-    more = f" and {len(partitions) - 6} more" if len(partitions) > 6 else ""
+    more = and_more(len(partitions) - 6)
     return f"Partitions {', '.join(map(str, partitions[:6]))}{more}"

@@ -7,6 +7,7 @@ from functools import partial
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.registry_client import RegistryClient, RegistryError
 from ktui.adapters.records.decoding.writer_schema import detect_writer_schema
@@ -47,7 +48,7 @@ async def _load_part(
     if decoder.is_masked(record.topic, part, record.headers):
         return read_only_part(data, "it is masked")
     if len(data) > MAX_EDITABLE_BYTES:
-        return read_only_part(data, f"it is larger than {MAX_EDITABLE_BYTES >> 10} KiB")
+        return read_only_part(data, f"it is larger than {format_limit(MAX_EDITABLE_BYTES)}")
     schema = decoder.writer_schema(record, part)
     reading = decoder.read_part(record, part)
     if schema is None or not reading.is_by_schema:

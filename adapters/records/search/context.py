@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.records.lazy_records import MixedRecords
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordReceiver
@@ -128,7 +129,4 @@ def _merge_notes(snapshots: Sequence[TailSnapshot]) -> list[str]:
     for snapshot in snapshots:
         if snapshot.stopped in _FAILURE_REASONS:
             topics_by_note.setdefault(str(snapshot.sentence), []).append(snapshot.spec.topic)
-    return [
-        f"{names[0]}{f' and {len(names) - 1} more' if names[1:] else ''}: {note}"
-        for note, names in topics_by_note.items()
-    ]
+    return [f"{names[0]}{and_more(len(names) - 1)}: {note}" for note, names in topics_by_note.items()]

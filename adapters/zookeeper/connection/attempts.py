@@ -16,6 +16,7 @@ from typing import Final
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, ZooKeeperConnectError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.tunnels.sockets import enable_nodelay
 from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui.adapters.zookeeper.connection.buffered_socket import BufferedSocket
@@ -53,9 +54,7 @@ class ConnectAttempts:
         furthest = max(failures, key=lambda failure: _STEP_ORDER.index(failure.step))
         other_count = len(failures) - 1
         suffix = (
-            f" (and {other_count} more address{'es' if other_count > 1 else ''} failed)"
-            if other_count
-            else ""
+            f" (and {counted(other_count, 'more address', 'more addresses')} failed)" if other_count else ""
         )
         return ZooKeeperConnectError(furthest.address, furthest.step, furthest.reason + suffix)
 

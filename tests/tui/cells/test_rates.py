@@ -64,23 +64,23 @@ def test_one_scale_for_all() -> None:
 
 def test_estimates_are_marked_and_counters_are_not() -> None:
     estimate = BytesRate(1.2 * 1024**2, RateMethod.LOG_GROWTH)
-    assert plain(bytes_cell(estimate)) == "1.2M est."
-    assert plain(bytes_cell(estimate._replace(method=RateMethod.METRICS))) == "1.2M"
+    assert plain(bytes_cell(estimate)) == "1.3M est."
+    assert plain(bytes_cell(estimate._replace(method=RateMethod.METRICS))) == "1.3M"
     assert plain(bytes_cell(None)) == "?"
     assert plain(bytes_cell(estimate._replace(per_s=0.0))) == "0"
-    assert format_byte_rate(estimate) == "1.2 MiB/s est."
-    assert format_byte_rate(BytesRate(12.0, RateMethod.METRICS)) == "12 bytes/s"
+    assert format_byte_rate(estimate) == "1.3 MB/s est."
+    assert format_byte_rate(BytesRate(12.0, RateMethod.METRICS)) == "12 B/s"
 
 
 def test_rows_carry_rates() -> None:
     row = topics.topic_row(topic("orders"), topics.TopicRowContext(rates=LOOK))
-    assert [plain(cell) for cell in row.cells][5:7] == ["  3.9k     ████", "381K est."]
+    assert [plain(cell) for cell in row.cells][5:7] == ["  3.9k     ████", "390k est."]
     gone = topics.deleted_topic_row("x")
     assert len(gone.cells) == len(row.cells) == len(topics.COLUMNS)
     one = partition_row(topic("orders"), partition(0, [1]), PartitionRowContext(rates=RateRenderer(busy())))
     assert plain(one.cells[[spec.key for spec in partitions.COLUMNS].index("rate")]) == "650"
     line = summary_lines(small(), topic("orders"), LOOK)[-1]
-    assert plain(line) == "3.9k msg/s     ████   381 KiB/s est.   100 bytes per record"
+    assert plain(line) == "3.9k msg/s     ████   390 kB/s est.   100 bytes per record"
 
 
 def test_topics_by_rate_leave_the_unknown_to_the_end() -> None:
@@ -97,7 +97,7 @@ def test_brokers_by_rate_and_with_their_own_counters() -> None:
     assert [row.key for row in rows] == [1, 2, 3]
     columns = brokers.columns(8, has_counters=True)
     shown = dict(zip([spec.key for spec in columns], map(plain, rows[0].cells), strict=True))
-    assert (shown["rate"], shown["bytes-out"], shown["idle"]) == ("  6.2k     ████", "4.0K", "97%")
+    assert (shown["rate"], shown["bytes-out"], shown["idle"]) == ("  6.2k     ████", "4.1k", "97%")
     assert brokers.sorted_ids(small(), ("rate", True), look) == [3, 2, 1]
     assert LOG_DIRECTORIES == "log dirs"
 
@@ -117,7 +117,7 @@ def test_the_help_says_what_counts_and_what_it_costs() -> None:
         "Transaction markers",
         "never negative",
         "est.",
-        "3.2 requests/s, 12K bytes/s",
+        "3.2 requests/s, 12 kB/s",
         "every 3s",
     ):
         assert part in words

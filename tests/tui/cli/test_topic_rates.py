@@ -57,7 +57,7 @@ async def test_for_people(stage: Stage, seconds: list[float], capsys: pytest.Cap
     told = capsys.readouterr()
     assert [line.split() for line in told.out.splitlines()] == [
         ["TOPIC", "PARTITIONS", "RF", "MIN", "ISR", "SIZE", "MSG/S", "BYTES/S", "HEALTH"],
-        ["orders", "2", "3", "2", "4.9K", "402", "2.0K", "est.", "ok"],
+        ["orders", "2", "3", "2", "4.9Ki", "402", "2.0k", "est.", "ok"],
         ["short", "4", "3", "2", "?", "?", "?", "1", "offline"],
     ]
     assert "did not answer in 10 s" in told.err

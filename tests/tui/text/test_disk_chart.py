@@ -29,8 +29,8 @@ def draw(brokers: Sequence[BrokerUsage], width: int = 65, limit: float = 0.85) -
 def test_each_stage_is_drawn_to_scale_with_its_figures() -> None:
     assert draw([usage(2, 0, 50, 40), usage(1, 80, 80, 40, other=10)]) == [
         "BROKER  DISK                      BEFORE        PEAK       AFTER",
-        "     1  ::########-------|-..   80G  90%!   80G  90%!   40G  50%",
-        "     2  ++++++++~~.......|...     0   0%    50G  50%    40G  40%",
+        "     1  ::########-------|-..  80Gi  90%!  80Gi  90%!  40Gi  50%",
+        "     2  ++++++++~~.......|...     0   0%   50Gi  50%   40Gi  40%",
         ": other files  # stays  + added  - freed  ~ peak only",
         "| limit 85%",
         "Sizes are Kafka's data. Percentages are of the disk, with other files.",
@@ -51,7 +51,7 @@ def test_unknown_disk_sizes_get_no_percentage_and_no_limit() -> None:
 
 def test_one_unknown_disk_is_named() -> None:
     rows = draw([usage(1, 80, 80, 40), usage(2, 0, 40, 40, capacity=None)])
-    assert rows[2].split()[2:] == ["0", "?", "40G", "?", "40G", "?"]
+    assert rows[2].split()[2:] == ["0", "?", "40Gi", "?", "40Gi", "?"]
     assert rows[-1].startswith("The disk size is unknown for broker 2,")
 
 

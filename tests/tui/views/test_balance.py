@@ -66,7 +66,7 @@ async def test_a_balance_is_drawn_and_runs_behind_the_reassignments_screen(exit_
     cluster.stall()
     async with on_brokers(cluster) as ui:
         await open_plan(ui, "Moves 3 partitions")
-        assert ui.line_with("++++").split()[-10:-2] == ["0", "0%", "2.9K", "38%", "2.9K", "38%", "0", "→"]
+        assert ui.line_with("++++").split()[-10:-2] == ["0", "0%", "2.9Ki", "38%", "2.9Ki", "38%", "0", "→"]
         assert "orders: 2 of 6 replicas on broker" in ui.text
         assert "limit 85%" in ui.text
         await confirm(ui)
@@ -224,7 +224,7 @@ async def test_the_plan_of_a_drain_has_the_same_chart() -> None:
         await ui.press("ctrl+s")
         await see(ui, "limit 85%")
         figures = ui.line_with(" 1  -----").split()[-10:-1]
-        assert figures == ["3.9K", "50%", "3.9K", "50%", "0", "0%", "2", "→", "0"]
+        assert figures == ["3.9Ki", "50%", "3.9Ki", "50%", "0", "0%", "2", "→", "0"]
 
 
 async def test_a_read_only_console_does_not_balance() -> None:

@@ -36,12 +36,12 @@ async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() ->
 
         await ui.press("4")
         await ui.command("sort size")
-        assert first()[:2] == [("orders", "0", "2.0G"), ("payments", "1", "0")], "those of the leaders"
+        assert first()[:2] == [("orders", "0", "2.0Gi"), ("payments", "1", "0")], "those of the leaders"
         assert (first()[2][2], ui.app.pages.view.current_topic()) == ("?", "orders")
         await ui.press("2")
-        await ui.until(lambda: "payments 2 9.0G ━━" in " ".join(ui.text.split()))
+        await ui.until(lambda: "payments 2 9.0Gi ━━" in " ".join(ui.text.split()))
         await ui.press("enter")
-        assert first() == [("payments", "0", "9.0G"), ("orders", "0", "1.0G"), ("payments", "1", "0")]
+        assert first() == [("payments", "0", "9.0Gi"), ("orders", "0", "1.0Gi"), ("payments", "1", "0")]
         assert ui.app.pages.view.current_selection() == Selection(resource=SelectedBroker(2, "payments"))
         await ui.press("space")
         chosen = ui.app.pages.view.current_selection()

@@ -30,7 +30,7 @@ async def test_topics_with_numbers_and_sparklines() -> None:
         await ui.press("3")
         assert ui.line_with("payments").split()[4] == "?"
         await ui.move(busy())
-        assert ui.line_with("payments").split()[4:7] == ["8.1k", "▅█·█", "41G"]
+        assert ui.line_with("payments").split()[4:7] == ["8.1k", "▅█·█", "41Gi"]
         assert ui.line_with("audit.log").split()[4] == "?"
         assert ui.line_with("invoices").split()[4] == "0"
 
@@ -51,7 +51,7 @@ async def test_more_room_shows_bytes_and_longer_sparklines() -> None:
         await ui.move(view)
         line = ui.line_with("payments")
         assert "█" * 24 in line
-        assert "1.1M est." in line
+        assert "1.2M est." in line
         assert ui.header.split()[-4:] == ["12.0k", "msg/s", "●", "live"]
 
 
@@ -161,7 +161,7 @@ async def test_the_help_tells_what_ktui_itself_asks() -> None:
         for _ in range(3):
             await ui.press("pageup")
             pages.append(ui.text)
-        assert "3.0 requests/s, 12K bytes/s" in "".join(pages)
+        assert "3.0 requests/s, 12.3 kB/s" in "".join(pages)
 
 
 @pytest.fixture

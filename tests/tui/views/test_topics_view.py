@@ -26,7 +26,7 @@ async def test_rows_of_all_topics() -> None:
         await ui.press("3")
         assert ui.lines[2] == "Topics  4   1 internal hidden (i to show)"
         assert ui.lines[3].split() == ["NAME", "PART", "RF", "HEALTH", "MSG/S↓", "SIZE", "GROUPS"]
-        assert ui.line_with("payments").split() == ["payments", "12", "3", "ok", "?", "41G", "?"]
+        assert ui.line_with("payments").split() == ["payments", "12", "3", "ok", "?", "41Gi", "?"]
         assert names(ui) == ["audit.log", "invoices", "orders", "payments"]
         await ui.press("i")
         assert ui.lines[2] == "Topics  5 of 5"
@@ -138,7 +138,7 @@ async def test_an_order_is_kept_for_a_while_but_not_when_topics_come() -> None:
         assert names(ui)[0] == "payments"
         await ui.pass_time(11)
         assert names(ui)[0] == "audit.log"
-        assert "900G" in ui.line_with("audit.log")
+        assert "900Gi" in ui.line_with("audit.log")
         more = replace(before, topics=before.topics.updated([topic("zzz", 1)]))
         await ui.give(more)
         assert "zzz" in names(ui)

@@ -148,7 +148,7 @@ def _require_nodes_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:
     known = node_ids(snapshot)
     if unknown := [node for node in ids if node not in known]:
         raise ConfigError(
-            f"broker or controller {unknown[0]} does not exist. Known node IDs: {_format_node_ids(known)}"
+            f"broker or controller {unknown[0]} does not exist. Known node IDs: {ids(sorted(known))}"
         )
 
 
@@ -172,7 +172,3 @@ def _selected_nodes(
         )
         raise ConfigError(f"no broker is in rack {safe(rack)}. {hint}")
     return in_rack.union(ids)
-
-
-def _format_node_ids(nodes: Collection[int]) -> str:
-    return ", ".join(map(str, sorted(nodes)))

@@ -7,6 +7,7 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any, Final
 
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.restarts.judge import combine_verdicts
 from ktui.adapters.restarts.model import NodeRole, StopAssessment, StopVerdict, UnsafeReason
 from ktui.tui.text.sanitise import safe
@@ -115,5 +116,5 @@ def _format_reason(reason: UnsafeReason, *, is_warning: bool) -> Iterator[str]:
     yield f"  {describe_stop_reason(reason, is_warning=is_warning)}"
     if reason.total > 1:
         names = [safe(f"{topic}-{index}") for topic, index in islice(reason.partitions, MAX_PARTITIONS_SHOWN)]
-        more = f" and {reason.total - len(names):,} more" if reason.total > len(names) else ""
+        more = and_more(reason.total - len(names))
         yield f"    {', '.join(names)}{more}"

@@ -18,6 +18,7 @@ from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.exits import ExitCode
@@ -69,7 +70,7 @@ def pattern_lines(target: ConnectionConfig, topics: Sequence[str]) -> Iterator[s
                 f"  {label:<10} {pattern} matches {len(matched):,} of {counted(len(topics), 'visible topic')}"
             )
             if missed:
-                more = f" and {len(missed) - 1:,} more" if len(missed) > 1 else ""
+                more = and_more(len(missed) - 1)
                 line += (
                     ". Patterns are not regular expressions, so this pattern does not match "
                     f"{safe(missed[0])}{more}"

@@ -12,6 +12,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.formats import format_limit, format_size
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.tui.cli.connect_option import connect_option, with_connect
@@ -171,11 +172,11 @@ class _RecordingReporter:
         if time.monotonic() - self._reported_at >= REPORT_INTERVAL_S:
             self._reported_at = time.monotonic()
             dropped = (
-                f", {_format_size(progress.dropped_bytes)} of old data dropped"
+                f", {format_size(progress.dropped_bytes)} of old data dropped"
                 if progress.dropped_bytes
                 else ""
             )
-            _print_timestamped(f"{self._store.path}: {_format_size(progress.bytes)}{dropped}")
+            _print_timestamped(f"{self._store.path}: {format_size(progress.bytes)}{dropped}")
 
 
 def _start_message(snapshot: ClusterSnapshot, store: RecordingStore, for_s: float | None) -> str:
@@ -184,7 +185,7 @@ def _start_message(snapshot: ClusterSnapshot, store: RecordingStore, for_s: floa
     verb = "recording to" if store.earlier_ends_at is None else "appending to"
     cluster = f"cluster {snapshot.cluster_id or 'with unknown ID'} ({MODE_LABELS[snapshot.mode]}, {brokers})"
     until = "until interrupted" if for_s is None else f"for {format_exact_duration(round(for_s * 1000))}"
-    return f"{cluster}: {verb} {store.path}, at most {_format_size(store.limit_bytes)}, {until}"
+    return f"{cluster}: {verb} {store.path}, at most {format_limit(store.limit_bytes)}, {until}"
 
 
 def _end_message(store: RecordingStore, seconds: float) -> str:
@@ -192,16 +193,9 @@ def _end_message(store: RecordingStore, seconds: float) -> str:
     minutes, rest = divmod(int(seconds), 60)
     hours, minutes = divmod(minutes, 60)
     return (
-        f"recorded for {hours}:{minutes:02}:{rest:02} to {store.path} ({_format_size(store.size)}). Play it "
+        f"recorded for {hours}:{minutes:02}:{rest:02} to {store.path} ({format_size(store.size)}). Play it "
         f"with: ktui replay {shlex.quote(str(store.path))}"
     )
-
-
-def _format_size(size: int) -> str:
-    for unit, factor in (("GB", 1e9), ("MB", 1e6), ("kB", 1e3)):
-        if size >= factor:
-            return f"{size / factor:.1f} {unit}"
-    return f"{size} bytes"
 
 
 def _print_timestamped(message: str) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 
 _GRACE_S: Final = 3.0
@@ -53,5 +54,5 @@ class LiveNotes:
             return []
         self._is_outage_reported = True
         name, reason = failing[0]
-        more = f" and {len(failing) - 1:,} more" if failing[1:] else ""
+        more = and_more(len(failing) - 1)
         return [f"Cannot read partition {name}{more}: {reason.rstrip('.')}. Retrying."]

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.review.model import Finding, Skew, TopicReview, Unchecked, reclaimable_bytes
@@ -146,7 +147,7 @@ def _unknown_notes(review: TopicReview) -> Iterator[str]:
     first_topics = {_reason(finding): finding.topic for finding in reversed(review.unknown)}
     listed = counts.most_common(_MAX_REASONS)
     for reason, count in listed:
-        more = f" and {count - 1:,} more" if count > 1 else ""
+        more = and_more(count - 1)
         yield safe(f"unknown: {first_topics[reason]}{more}: {reason}")
     if rest := len(review.unknown) - sum(count for _, count in listed):
         yield f"unknown: {counted(rest, 'more topic')} (see --json)"

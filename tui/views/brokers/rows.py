@@ -19,7 +19,7 @@ from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer, SparkWidths
 from ktui.tui.cells.values import size_cell, time_cell
-from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, signed_percent
+from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, rate, signed_percent
 from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL
 from ktui.tui.text.node_states import node_label, node_symbol
 from ktui.tui.text.read_failures import missing_value_text
@@ -318,7 +318,7 @@ def _rate_cells(broker: int, renderer: RateRenderer) -> tuple[Cell, ...]:
     out, idle = renderer.rates.bytes_out_per_s(broker), renderer.rates.handler_idle(broker)
     return (
         *cells,
-        size_cell(None if out is None else round(out), Tone.MUTED),
+        TextRun(rate(out), Tone.MUTED, value=None if out is None else round(out)),
         TextRun(UNKNOWN if idle is None else f"{100 * idle:.0f}%", Tone.MUTED, value=idle),
     )
 

@@ -8,6 +8,7 @@ from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
 from ktui.adapters.groups.causes.finding import (
@@ -151,8 +152,7 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
 def _format_partition_list(partitions: Sequence[TopicPartition]) -> str:
     """Format a shortened list of partitions, such as `orders-0, orders-1, orders-2 and 4 more`."""
     names = ", ".join(f"{safe(topic)}-{index}" for topic, index in partitions[:_MAX_LISTED_PARTITIONS])
-    remaining = len(partitions) - _MAX_LISTED_PARTITIONS
-    return f"{names} and {number(remaining)} more" if remaining > 0 else names
+    return names + and_more(len(partitions) - _MAX_LISTED_PARTITIONS)
 
 
 def _waiting_phrase(count: int) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.groups.history.events import GroupEvent, GroupEventKind, group_events, members_at
 from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod
 from ktui.adapters.groups.model import PAST_STEP_S, LagTimeline, Member
@@ -212,5 +213,4 @@ def _format_members(members: Sequence[Member]) -> str:
     shown = ", ".join(
         f"{safe(member.client_id)} ({safe(member.host)})" for member in members[:_MAX_LISTED_MEMBERS]
     )
-    more = len(members) - _MAX_LISTED_MEMBERS
-    return f"{shown} and {more} more" if more > 0 else shown
+    return shown + and_more(len(members) - _MAX_LISTED_MEMBERS)

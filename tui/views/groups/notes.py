@@ -8,11 +8,12 @@ from typing import Final
 
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.lag_cells import STATUS_TONE
-from ktui.tui.text.formats import age, counted, number
+from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
@@ -140,5 +141,4 @@ def _warning_line(message: str, tone: Tone) -> Line:
 def _format_partition_list(parts: Sequence[GroupPartition]) -> str:
     """Format a shortened list of partitions, such as `orders-0, orders-1, orders-2 and 4 more`."""
     names = ", ".join(f"{safe(part.topic)}-{part.index}" for part in parts[:MAX_LISTED_PARTITIONS])
-    more = len(parts) - MAX_LISTED_PARTITIONS
-    return f"{names} and {number(more)} more" if more > 0 else names
+    return names + and_more(len(parts) - MAX_LISTED_PARTITIONS)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import and_more, format_throughput
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.busiest import BusyTopic
 from ktui.adapters.rates.keys import CLUSTER
@@ -19,7 +20,7 @@ from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.text.application_rate import application_history, split_produce_rate
 from ktui.tui.text.chart_data import max_sample_gap_s
 from ktui.tui.text.chart_marks import timeline_markers
-from ktui.tui.text.formats import rate, size, size_with_unit, spaced_rate
+from ktui.tui.text.formats import rate, size_with_unit, spaced_rate
 from ktui.tui.text.names import short_name
 from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
@@ -70,7 +71,7 @@ def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         return Panel((name,), rows=(PanelRow((TextRun("no data yet", Tone.MUTED),)),), key=RowLink(CHART))
     notes = [format_byte_rate(rates.with_lower_bounds.bytes_per_s(CLUSTER))]
     bytes_out = rates.bytes_out_per_s(CLUSTER)
-    notes += [f"out {size(round(bytes_out))}/s"] if bytes_out is not None else []
+    notes += [f"out {format_throughput(bytes_out)}"] if bytes_out is not None else []
     by_applications, internal = split_produce_rate(rates)
     notes += [f"+{rate(internal)} internal"] if internal else []
     current_rate = TextRun(f"  {spaced_rate(by_applications)}", Tone.KEY)
@@ -102,7 +103,7 @@ def _unmeasured_note(rates: RatesSnapshot, width: int) -> str:
     if rates.unmeasured is None:
         return "partly measured"
     example, total = rates.unmeasured
-    others = f" and {total - 1:,} more" if total > 1 else ""
+    others = and_more(total - 1)
     named = f"{safe(example)}{others} not measured"
     return named if text_width(named) <= width else f"{total:,} not measured"
 

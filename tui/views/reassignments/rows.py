@@ -8,6 +8,7 @@ from typing import Final
 
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
+from ktui.adapters.common.formats import format_throughput
 from ktui.aliases import method_aliases
 from ktui.tui.cells.values import size_cell
 from ktui.tui.text.formats import UNKNOWN, age, counted, ids, percent, rate
@@ -102,7 +103,7 @@ def _eta_cell(move: ReassignmentProgress, per_s: float | None) -> TextRun:
 
 
 def summary(seen: Sequence[ReassignmentProgress], pace: CopyRateTracker) -> str:
-    """Summarize the reassignments for the title, as in `3 partitions, 12% done, 4.1M bytes/s`."""
+    """Summarize the reassignments for the title, as in `3 partitions, 12% done, 4.1 MB/s`."""
     if not seen:
         return "none"
     parts = [counted(len(seen), "partition")]
@@ -112,7 +113,7 @@ def summary(seen: Sequence[ReassignmentProgress], pace: CopyRateTracker) -> str:
     if len(copied) == len(total) == len(seen) and total_bytes:
         parts.append(f"{percent(min(sum(copied), total_bytes), total_bytes)} done")
     if pace.total is not None:
-        parts.append(f"{rate(pace.total)} bytes/s")
+        parts.append(format_throughput(pace.total))
     return ", ".join(parts)
 
 
@@ -121,5 +122,7 @@ def throttle_remark(throttled: ThrottleStatus) -> Line:
     if not throttled.brokers:
         return ()
     known_rates = [per_s for per_s in throttled.brokers.values() if per_s is not None]
-    limit = f"to {rate(float(min(known_rates)))} bytes/s" if known_rates else "to an unknown rate"
+    limit = (
+        f"to {format_throughput(min(known_rates), is_exact=True)}" if known_rates else "to an unknown rate"
+    )
     return (TextRun(f"throttled {limit}", Tone.WARN),)

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.formats import plural
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
 from ktui.adapters.records.filters.hints import syntax_hint
@@ -371,7 +372,7 @@ def _count_segments(
     warnings.
     """
     counts, is_filtered = snapshot.counts, not snapshot.spec.filter.matches_all
-    summary = f"{format_count(counts.seen)} record{'s' * (counts.seen != 1)}"
+    summary = f"{format_count(counts.seen)} {plural(counts.seen, 'record')}"
     if is_filtered:
         summary = f"{format_count(counts.matched)} of {summary}"
     live_suffix = ", then live" if snapshot.spec.follows and snapshot.state is not TailState.ENDED else ""

@@ -27,8 +27,8 @@ from ktui.adapters.changes.reassignments.batched.verdicts import (
     is_same_topic,
     name_partitions,
 )
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import Move
 
 _CANCELLED: Final = "the run was cancelled"
@@ -111,7 +111,7 @@ async def _cancel(context: ApplyContext, file: JournalFile, view: ClusterView, m
 
 
 def _abandoned_evidence(journal: MoveJournal, throttle_notes: tuple[str, ...]) -> ChangeEvidence:
-    count = f"{len(journal.done):,} of {format_count(len(journal.moves), 'partition')}"
+    count = f"{len(journal.done):,} of {counted(len(journal.moves), 'partition')}"
     return ChangeEvidence(
         None,
         True,

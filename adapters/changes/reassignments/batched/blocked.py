@@ -12,9 +12,9 @@ from collections.abc import Iterable, Mapping
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
 from ktui.adapters.changes.reassignments.batched.journal import CANCEL_COMMAND, Baseline
 from ktui.adapters.changes.reassignments.batched.verdicts import find_partition, has_caught_up
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import Move
 from ktui.adapters.placement.notes import name_brokers
 
@@ -64,11 +64,11 @@ class BlockedMoves:
             start, gone = ("the broker", "it") if len(down) == 1 else ("the brokers", "a broker")
             return (
                 f"{brokers_with_verb(down).capitalize()} down, and Kafka cannot complete "
-                f"{format_count(count, 'move')} until the replicas there are in sync. Start {start}. If {gone} is "
+                f"{counted(count, 'move')} until the replicas there are in sync. Start {start}. If {gone} is "
                 f"gone permanently, run {CANCEL_COMMAND}, then drain that broker."
             )
         return (
-            f"Kafka cannot complete {format_count(len(self._awaited), 'move')} until the existing replicas on "
+            f"Kafka cannot complete {counted(len(self._awaited), 'move')} until the existing replicas on "
             f"{name_brokers(sorted(awaited))} are in sync. If they do not catch up, check for an offline log "
             f"directory, or run {CANCEL_COMMAND}."
         )

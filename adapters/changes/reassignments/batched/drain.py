@@ -14,7 +14,6 @@ from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
 from ktui.adapters.changes.reassignments.hidden_replicas import check_hidden_replicas
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
@@ -23,6 +22,7 @@ from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.placement.model import Replicas
 
@@ -65,7 +65,7 @@ def replicas_on(broker: int, topics: Iterable[Topic | TopicState]) -> _Held:
 
 def describe_remaining(broker: int, held: _Held) -> str:
     """List the replicas that remain on a broker, and those that are their partition's only one."""
-    count, names = format_count(len(held), "replica"), name_partitions(held, _MAX_LISTED)
+    count, names = counted(len(held), "replica"), name_partitions(held, _MAX_LISTED)
     text = f"Broker {broker} is not empty: it still has {count} ({names})."
     only = [key for key, replicas in held.items() if len(replicas) == 1]
     return f"{text} No other broker has {name_partitions(only)}." if only else text

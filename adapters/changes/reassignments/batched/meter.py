@@ -9,8 +9,8 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.changes.reassignments.batched.disks import DiskReadings
 from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, MoveJournal
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.formats import counted, format_throughput
 from ktui.adapters.parsing.sizes import format_size
 from ktui.adapters.placement.model import Move
 
@@ -109,7 +109,7 @@ class ProgressMeter:
     def summary(self) -> str:
         """Return the partitions and bytes so far, such as `3 of 12 partitions done, 1.2 GiB of 4.0 GiB`."""
         journal = self._journal
-        parts = [f"{len(journal.done):,} of {format_count(len(journal.moves), 'partition')} done"]
+        parts = [f"{len(journal.done):,} of {counted(len(journal.moves), 'partition')} done"]
         if journal.skipped:
             parts.append(f"{len(journal.skipped):,} skipped")
         if self._total:
@@ -126,7 +126,7 @@ class ProgressMeter:
             return "time left unknown"
         first, last = self._samples[0], self._samples[-1]
         span_s = last.at - first.at
-        rate = f"{format_size(round(max(last.copied - first.copied, 0) / span_s))}/s"
+        rate = format_throughput(max(last.copied - first.copied, 0) / span_s)
         # Producers keep adding to what is missing, so the time left depends on how fast that shrinks.
         gained = first.missing - last.missing
         if is_blocked or self._unknown or gained <= 0 or self.stall_warning():
@@ -148,14 +148,14 @@ class ProgressMeter:
         if worst is not None and throttle is not None and worst.needed >= throttle:
             return (
                 f"The throttle is too low for the moves {worst.route} ever to finish: producers write "
-                f"{format_size(worst.written)}/s to those partitions. Stop ktui and run {RESUME_COMMAND} with a "
+                f"{format_throughput(worst.written)} to those partitions. Stop ktui and run {RESUME_COMMAND} with a "
                 f"--throttle well above {math.ceil(worst.needed / 1_000):d}k."
             )
         for stall in stalls:
             if stall.lost > 0 and stall.written > 0:
                 return (
-                    f"The backlog of the moves {stall.route} is growing by {format_size(stall.lost)}/s: producers "
-                    f"write {format_size(stall.written)}/s to those partitions. Check the brokers' throttle rates, "
+                    f"The backlog of the moves {stall.route} is growing by {format_throughput(stall.lost)}: producers "
+                    f"write {format_throughput(stall.written)} to those partitions. Check the brokers' throttle rates, "
                     "network and disks, or resume with a lower --max-moves."
                 )
         return None

@@ -18,9 +18,9 @@ from ktui.adapters.changes.reassignments.batched.journal import (
 )
 from ktui.adapters.changes.reassignments.batched.replica_order import unordered_notes
 from ktui.adapters.changes.reassignments.batched.verdicts import name_partitions
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common.formats import counted
 
 _MAX_REASONS: Final = 10
 WHAT_CONTINUES: Final = (
@@ -39,7 +39,7 @@ def finished_evidence(
     journal: MoveJournal, unelected: Collection[TopicPartition], throttle_notes: tuple[str, ...]
 ) -> ChangeEvidence:
     """Return the evidence for a run in which every move has ended and the throttles are removed."""
-    count = format_count(len(journal.moves), "partition")
+    count = counted(len(journal.moves), "partition")
     text = f"Reassigned {len(journal.done):,} of {count}." if journal.skipped else f"Reassigned {count}."
     notes = [*_skip_notes(journal), *order_notes(journal), *throttle_notes]
     if unelected:
@@ -60,7 +60,7 @@ def finished_evidence(
 
 def stopped_evidence(journal: MoveJournal, why: str, *, is_resumable: bool = True) -> ChangeEvidence:
     """Return the evidence for a run that this process had to leave unfinished. `why` is a clause."""
-    count = f"{len(journal.done):,} of {format_count(len(journal.moves), 'partition')}"
+    count = f"{len(journal.done):,} of {counted(len(journal.moves), 'partition')}"
     notes = (WHAT_CONTINUES, HOW_TO_CONTINUE) if is_resumable else ()
     return ChangeEvidence(None, False, unseen=f"Stopped after {count}: {why.rstrip('.')}.", notes=notes)
 

@@ -6,7 +6,7 @@ import time
 from collections.abc import Collection, Iterable, Mapping
 
 from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND
-from ktui.adapters.changes.topic_checks import format_count
+from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.notes import name_brokers
 
 Config = tuple[int | str, str]
@@ -68,5 +68,5 @@ def _name_owners(configs: Collection[Config]) -> str:
     topics = sorted({owner for owner, _ in configs if isinstance(owner, str)})
     names = [name_brokers(brokers)] if brokers else []
     if topics:
-        names.append(f"topic {topics[0]}" if len(topics) == 1 else format_count(len(topics), "topic"))
+        names.append(f"topic {topics[0]}" if len(topics) == 1 else counted(len(topics), "topic"))
     return " and ".join(names)

@@ -10,6 +10,7 @@ from ktui.adapters.changes.reassignments.batched.journal import Baseline, MoveSt
 from ktui.adapters.changes.topics.warnings import brokers_with_verb
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.placement.model import Move
 
 TOPIC_DELETED: Final = "the topic was deleted"
@@ -97,4 +98,4 @@ def name_partitions(partitions: Iterable[TopicPartition], most: int = _MAX_NAMED
     """List the first few partitions and count the rest, as in `a-0, a-1, b-0 and 4 more`."""
     ordered = sorted(partitions)
     names = ", ".join(f"{topic}-{index}" for topic, index in ordered[:most])
-    return names if len(ordered) <= most else f"{names} and {len(ordered) - most:,} more"
+    return names + and_more(len(ordered) - most)

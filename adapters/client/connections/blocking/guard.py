@@ -28,6 +28,7 @@ from ktui.adapters.common.errors import (
     ProtocolError,
     RequestWithheldError,
 )
+from ktui.adapters.common.formats import name_brokers
 
 T = TypeVar("T")
 
@@ -324,11 +325,9 @@ def _conflicting_slots(view: BrokerView) -> tuple[int | None, ...]:
 
 
 def format_brokers(brokers: Iterable[int | None]) -> str:
-    """Return "broker 1" or "brokers 1, 2" for a message, or "a broker" if no id is known."""
-    ids = sorted({broker for broker in brokers if broker is not None})
-    if not ids:
-        return "a broker"
-    return f"broker{'s' if len(ids) > 1 else ''} {', '.join(map(str, ids))}"
+    """Return "broker 1" or "brokers 1 and 2" for a message, or "a broker" if no id is known."""
+    known = sorted({broker for broker in brokers if broker is not None})
+    return name_brokers(known) if known else "a broker"
 
 
 def unanswered_brokers(cluster_id: str | None) -> list[int | None]:

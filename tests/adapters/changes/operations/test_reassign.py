@@ -147,7 +147,7 @@ async def test_the_plan_says_what_becomes_of_throttles(
     cluster.brokers = {"1": {"leader.replication.throttled.rate": "777"}}
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE))).warnings
     assert (
-        "Broker 1 is already throttled to 777 bytes/s as leader. This throttle replaces the existing one."
+        "Broker 1 is already throttled to 777 B/s as leader. This throttle replaces the existing one."
         in warnings
     )
     assert any("Keep ktui running so that it can remove the throttle" in warning for warning in warnings)
@@ -360,4 +360,4 @@ async def test_a_throttle_that_stays_set_reports_the_rate_that_it_replaced(
         outcome.notes[0],
         ReassignOperation().interruption_message(plan.change, ChangeStage.WAITING),
     ):
-        assert "broker 2 was 777 bytes/s as leader" in text
+        assert "broker 2 was 777 B/s as leader" in text

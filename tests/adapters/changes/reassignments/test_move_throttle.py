@@ -90,7 +90,7 @@ async def test_the_throttle_of_a_move_that_is_replaced_ends_with_this_one(cluste
     await throttle.apply(5000)
     cluster.moving = {}
     (note,) = (await throttle.remove()).notes
-    assert "777 bytes/s" in note
+    assert "777 B/s" in note
     assert not cluster.brokers["1"]
     assert cluster.topics["orders"] == {}
 

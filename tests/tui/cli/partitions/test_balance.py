@@ -88,7 +88,7 @@ def test_the_plan_is_drawn_and_nothing_is_changed(
     out, err = capsys.readouterr()
     assert out.isascii()
     assert max(map(len, out.splitlines())) < 80
-    assert "     4  ++++++++++............|....     0   0%   2.9K  38%   2.9K  38%    0 > " in out
+    assert "     4  ++++++++++............|....     0   0%  2.9Ki  38%  2.9Ki  38%    0 > " in out
     assert "orders: 2 of 6 replicas on broker" in out
     assert "Takes about 1 s at 50 MB/s per broker" in out
     assert "nothing was changed" in err

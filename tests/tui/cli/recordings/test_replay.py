@@ -195,6 +195,6 @@ def test_the_first_line_of_a_recording_says_when_it_ends(
 ) -> None:
     file = RecordingFile(tmp_path / "new.ktui", limit_bytes=1_000_000_000)
     try:
-        assert _start_message(ClusterSnapshot(), file, for_s).endswith(f"at most 1.0 GB, {until}")
+        assert _start_message(ClusterSnapshot(), file, for_s).endswith(f"at most 1 GB, {until}")
     finally:
         file.close()

@@ -134,9 +134,9 @@ async def test_list_for_people(stage: Stage, capsys: pytest.CaptureFixture[str])
     assert await list_topics(stage.target, TopicListOptions(exclude_internal=True)) == 0
     told = capsys.readouterr()
     assert told.out.splitlines() == [
-        "TOPIC   PARTITIONS  RF  MIN ISR  SIZE  HEALTH",
-        "orders           2   3        2  4.9K  ok",
-        "short            4   3        2     ?  1 offline",
+        "TOPIC   PARTITIONS  RF  MIN ISR   SIZE  HEALTH",
+        "orders           2   3        2  4.9Ki  ok",
+        "short            4   3        2      ?  1 offline",
     ]
     assert told.err == "ktui: could not read log dirs (broker 3): needs Describe on Cluster\n"
 

@@ -32,7 +32,7 @@ def shown(snapshot: ClusterSnapshot, broker_id: int, **sort: tuple[str, bool]) -
 def test_a_broker_that_is_up() -> None:
     assert shown(small(), 1) == {
         "sign": "", "id": "1", "host": "10.0.0.11:9092", "rack": "a", "state": "up", "since": "?",
-        "leaders": "10", "replicas": "30", "out": "0", "skew": "0%", "disk": "41%", "free": "59G",
+        "leaders": "10", "replicas": "30", "out": "0", "skew": "0%", "disk": "41%", "free": "59Gi",
         "size": "?", "rate": "?", "bytes": "?", "version": "4.4",
     }  # fmt: skip
 

@@ -310,7 +310,7 @@ def test_the_curve_and_the_busiest_with_how_much_they_wrote_before() -> None:
     made = moving(small())
     chart = chart_panel(made, 70, 6)
     assert plain(chart.title) == "Messages per second  12.0k"
-    assert plain(chart.notes) == "1.6 MiB/s est."
+    assert plain(chart.notes) == "1.7 MB/s est."
     assert len(chart.rows) == 6
     assert [line.split()[0] for line in lines(busiest_topics_panel(made, 70, 6))] == ["payments", "orders"]
     grown = BusyTopic("payments", 540.0, 21.4)

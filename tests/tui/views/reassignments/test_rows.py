@@ -30,7 +30,7 @@ def test_how_far_and_how_fast_by_two_looks() -> None:
     assert cells(move(100), pace)[2:] == ["2", "3", "10%", "100", "1000", "?", "?"]
     pace.update([move(300)], 12.0)
     assert cells(move(300), pace)[4:] == ["30%", "300", "1000", "100", "7s"]
-    assert summary([move(300)], pace) == "1 partition, 30% done, 100 bytes/s"
+    assert summary([move(300)], pace) == "1 partition, 30% done, 100 B/s"
 
 
 def test_what_brokers_do_not_tell_is_not_zero() -> None:
@@ -53,7 +53,7 @@ def test_an_empty_partition_is_through_at_once() -> None:
 
 
 def test_the_throttle_is_told_by_the_slowest_broker() -> None:
-    assert plain(throttle_remark(ThrottleStatus({1: 5000, 2: 1000}, ()))) == "throttled to 1.0k bytes/s"
+    assert plain(throttle_remark(ThrottleStatus({1: 5000, 2: 1000}, ()))) == "throttled to 1 kB/s"
     assert plain(throttle_remark(ThrottleStatus({1: None}, ()))) == "throttled to an unknown rate"
     assert throttle_remark(ThrottleStatus({}, ("orders",))) == ()
 

@@ -34,7 +34,7 @@ def test_a_row() -> None:
         " ok",
         RATE_UNKNOWN,
         "?",
-        "12G",
+        "12Gi",
         "?",
         "7d",
         "?",
@@ -47,12 +47,12 @@ def test_what_a_day_brings_at_this_rate() -> None:
         [spec.key for spec in rows.COLUMNS].index("day"),
         rows.TopicRowContext(rates=RateRenderer(busy())),
     )
-    assert [texts(topic(name), look)[day] for name in ("orders", "invoices", "other")] == ["+31G", "0", "?"]
+    assert [texts(topic(name), look)[day] for name in ("orders", "invoices", "other")] == ["+31Gi", "0", "?"]
 
 
 def test_unknown_empty_and_forbidden_sizes_look_different() -> None:
     size = [spec.key for spec in rows.COLUMNS].index("size")
-    assert texts(topic("orders"))[size] == "12G"
+    assert texts(topic("orders"))[size] == "12Gi"
     assert texts(topic("invoices"))[size] == "0"
     assert texts(topic("payments"))[size] == "?"
     assert texts(topic("payments"), rows.TopicRowContext({}, "denied"))[size] == "denied"

@@ -36,30 +36,30 @@ def test_the_time_left_is_unknown_until_there_is_evidence() -> None:
 
 
 def test_the_time_left_allows_for_what_producers_write() -> None:
-    assert measured(60, copied=1).forecast() == "1.0 MiB/s, about 4 min left"
-    assert measured(60, copied=1, written=0.5).forecast() == "1.0 MiB/s, about 9 min left"
+    assert measured(60, copied=1).forecast() == "1 MB/s, about 4 min left"
+    assert measured(60, copied=1, written=0.5).forecast() == "1 MB/s, about 9 min left"
     assert measured(60, copied=1, written=0.5).stall_warning() is None
 
 
 def test_an_unknown_size_is_not_counted_as_zero() -> None:
     meter = measured(60, copied=1, waiting=replace(WAITING, size=None))
     assert meter.summary() == "0 of 2 partitions done, 60.0 MiB copied"
-    assert meter.forecast() == "1.0 MiB/s, time left unknown"
+    assert meter.forecast() == "1 MB/s, time left unknown"
 
 
 def test_a_throttle_below_the_write_rate_is_named() -> None:
     assert measured(20, copied=1, written=2).stall_warning() is None
     meter = measured(40, copied=1, written=2)
-    assert meter.forecast() == "1.0 MiB/s, time left unknown"
+    assert meter.forecast() == "1 MB/s, time left unknown"
     assert meter.stall_warning() == (
-        "The throttle is too low for the moves to broker 4 ever to finish: producers write 2.0 MiB/s to those "
+        "The throttle is too low for the moves to broker 4 ever to finish: producers write 2.1 MB/s to those "
         "partitions. Stop ktui and run ktui partition balance --resume with a --throttle well above 4195k."
     )
 
 
 def test_a_stall_without_writes_is_not_blamed_on_the_throttle() -> None:
     meter = measured(40, copied=0)
-    assert (meter.stall_warning(), meter.forecast()) == (None, "0 bytes/s, time left unknown")
+    assert (meter.stall_warning(), meter.forecast()) == (None, "0 B/s, time left unknown")
 
 
 def test_the_rate_expires_while_a_destination_cannot_be_read() -> None:
@@ -79,7 +79,7 @@ def test_a_gap_between_bursts_is_not_a_stall() -> None:
     ("throttle", "expected"),
     [
         (2 * MIB, "too low for the moves from broker 1"),
-        (50 * MIB, "growing by 512.0 KiB/s"),
+        (50 * MIB, "growing by 524 kB/s"),
         (None, "growing by"),
     ],
 )

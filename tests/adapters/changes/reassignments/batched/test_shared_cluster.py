@@ -75,7 +75,7 @@ async def test_a_rate_that_someone_lowered_survives_a_resume_and_the_end(cluster
         await cluster.run(cluster.plan(OFF_ONE))
     evidence = await run_moves(cluster.context, saved(cluster), replace(SETTINGS, keeps_lower_rates=True))
     assert cluster.throttles == {"1": rates(10)}
-    assert "9,000 bytes/s" in evidence.notes[0]
+    assert "9 kB/s" in evidence.notes[0]
 
 
 @pytest.mark.parametrize("owner", ["1", "orders"])

@@ -1,0 +1,36 @@
+"""Sizes and rates read back as the amount that was formatted, and lists count what they omit."""
+
+import random
+
+import pytest
+
+from ktui.adapters.common.formats import first_few, format_limit, format_size, format_throughput, name_brokers
+from ktui.adapters.parsing.sizes import parse_size_bytes
+from ktui.tui.text.formats import size
+
+
+def test_a_displayed_amount_means_the_same_when_it_is_typed():
+    chance = random.Random(1)
+    for amount in (int(10 ** chance.uniform(3.1, 14)) for _ in range(2000)):
+        for text in (size(amount), format_size(amount), format_throughput(amount).removesuffix("/s")):
+            assert parse_size_bytes(text) == pytest.approx(amount, rel=0.05), text
+        assert len(size(amount)) <= 5
+
+
+@pytest.mark.parametrize("amount", [1, 999, 999_999, 1 << 20, 20_000_000, 123_456_789_012])
+def test_a_configured_rate_is_not_rounded(amount):
+    assert parse_size_bytes(format_throughput(amount, is_exact=True).removesuffix("/s")) == amount
+
+
+def test_a_limit_keeps_the_units_in_which_it_was_set():
+    assert [format_limit(64 << 20), format_limit(1536), format_limit(2 * 10**9)] == [
+        "64 MiB",
+        "1.5 KiB",
+        "2 GB",
+    ]
+
+
+def test_lists_count_the_names_that_they_omit():
+    assert [first_few("ab", 2), first_few("a" * 1002, 2)] == ["a, b", "a, a and 1,000 more"]
+    assert [name_brokers([1]), name_brokers([1, 2, 3])] == ["broker 1", "brokers 1, 2 and 3"]
+    assert name_brokers(range(10)).endswith("6, 7 and 2 more")
