@@ -74,26 +74,46 @@ def statements(node: ast.AST) -> Iterator[ast.AST]:
             yield from statements(child)
 
 
+OLD_TERMS = re.compile(
+    r"(^|_)(anew|answering|asked|glance|judgement|picture|pulse|remark|rights|say|sentence|sightings?|standing|story"
+    r"|stretch(es)?|tells?|thing|told|troubles?|undone)(_|$)"
+)
+"""Words that only released names still use."""
+
+
+def old_terms(node: ast.AST) -> list[str]:
+    """Return the names with an old term that a statement declares for private use."""
+    names = []
+    if isinstance(node, FUNCTIONS) and re.match("_[a-z]", node.name):
+        names = [node.name, *(argument.arg for argument in (*node.args.args, *node.args.kwonlyargs))]
+    elif isinstance(node, ast.Assign | ast.AnnAssign):
+        targets = node.targets if isinstance(node, ast.Assign) else [node.target]
+        names = [target.attr for target in targets if getattr(target, "attr", "").startswith("_")]
+    return [name for name in names if OLD_TERMS.search(name)]
+
+
 class Outline(NamedTuple):
     imports: set[str]
     """The top-level names that the file imports."""
     long_functions: list[str]
     lacks_docstring: bool
+    old_terms: list[str]
 
 
 @cache
 def outline(path: Path) -> Outline:
     """Parse a file once for all the tests below, and keep no syntax tree."""
     tree = ast.parse(path.read_text())
-    imports, long_functions = set(), []
+    imports, long_functions, terms = set(), [], []
     for node in statements(tree):
+        terms += old_terms(node)
         if isinstance(node, ast.Import):
             imports.update(alias.name.split(".")[0] for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
             imports.add(node.module.split(".")[0])
         elif isinstance(node, FUNCTIONS) and (lines := node.end_lineno - node.lineno + 1) > 50:
             long_functions.append(f"{in_repository(path)}:{node.lineno} {node.name} has {lines} lines")
-    return Outline(imports, long_functions, bool(tree.body) and not ast.get_docstring(tree))
+    return Outline(imports, long_functions, bool(tree.body) and not ast.get_docstring(tree), terms)
 
 
 def test_package_imports_only_what_it_declares() -> None:
@@ -111,3 +131,7 @@ def test_no_function_is_long() -> None:
 
 def test_every_module_says_what_it_is_for() -> None:
     assert [in_repository(path) for path in PACKAGE if outline(path).lacks_docstring] == []
+
+
+def test_private_names_use_the_current_terms() -> None:
+    assert [f"{in_repository(path)}: {name}" for path in PACKAGE for name in outline(path).old_terms] == []

@@ -133,7 +133,7 @@ class AlertTracker:
         for kind, names in over_limit.items():
             if covered := [seen[name] for name in names if name in seen and not seen[name].is_explained]:
                 unknown = tuple((kind, self._causes[name].subject) for name in names if name not in seen)
-                seen[kind + _SUMMARY] = replace(_summary_sighting(kind, covered), related=unknown)
+                seen[kind + _SUMMARY] = replace(_summary_observation(kind, covered), related=unknown)
         self._firing = Counter(
             (cause.kind, cause.entries[-1].alert.severity)
             for name, cause in self._causes.items()
@@ -142,7 +142,7 @@ class AlertTracker:
         changed = [
             alert
             for sighting in seen.values()
-            for alert in self._handle_sighting(sighting, is_seen_well, now)
+            for alert in self._handle_observation(sighting, is_seen_well, now)
         ]
         for name, cause in list(self._causes.items()):
             if name in seen:
@@ -203,57 +203,66 @@ class AlertTracker:
                 names[cause.kind].append(name)
         return dict(names)
 
-    def _handle_sighting(self, sighting: Sighting, is_recovered: IsRecovered, now: float) -> list[Alert]:
+    def _handle_observation(
+        self, observation: Sighting, is_recovered: IsRecovered, now: float
+    ) -> list[Alert]:
         """Update a cause that is currently observed, and return the alerts that fire or resolve as a result."""
-        cause = self._track_cause(sighting, now)
+        cause = self._track_cause(observation, now)
         if cause.held_from is None:
-            self._steady.pop(sighting.cause, None)
-            self._warning_since.pop(sighting.cause, None)
+            self._steady.pop(observation.cause, None)
+            self._warning_since.pop(observation.cause, None)
             return []
-        steady_s = self._track_severity(sighting.cause, sighting.severity, now)
+        steady_s = self._track_severity(observation.cause, observation.severity, now)
         for entry in cause.entries:
-            entry.alert = replace(entry.alert, annotations=sighting.annotations)
+            entry.alert = replace(entry.alert, annotations=observation.annotations)
         if not cause.entries:
-            is_due = now - cause.held_from >= _pending_period_s(cause, sighting) and steady_s >= SETTLE_S
-            return self._fire_first(cause, sighting, now) if is_due else []
+            is_due = now - cause.held_from >= _pending_period_s(cause, observation) and steady_s >= SETTLE_S
+            return self._fire_first(cause, observation, now) if is_due else []
         if cause.entries[-1].alert.severity is Severity.RED:
-            return self._downgrade(cause, sighting, is_recovered, now)
-        is_due = sighting.severity is Severity.RED and steady_s >= min(sighting.hold_s, ESCALATION_PENDING_S)
-        return [self._fire(cause, sighting, now - steady_s)] if is_due else []
+            return self._downgrade(cause, observation, is_recovered, now)
+        is_due = observation.severity is Severity.RED and steady_s >= min(
+            observation.hold_s, ESCALATION_PENDING_S
+        )
+        return [self._fire(cause, observation, now - steady_s)] if is_due else []
 
-    def _fire_first(self, cause: _Cause, sighting: Sighting, now: float) -> list[Alert]:
+    def _fire_first(self, cause: _Cause, observation: Sighting, now: float) -> list[Alert]:
         """Fire and return a cause's first alert, or return nothing if its kind has reached the alert limit."""
         is_over_limit = (
-            sighting.is_capped and self._firing[cause.kind, sighting.severity] >= MAX_ALERTS_PER_KIND
+            observation.is_capped and self._firing[cause.kind, observation.severity] >= MAX_ALERTS_PER_KIND
         )
         self.is_changed |= is_over_limit != cause.is_over_limit
         cause.is_over_limit = is_over_limit
         if is_over_limit:
             return []
-        self._firing[cause.kind, sighting.severity] += 1
-        return [self._fire(cause, sighting, min(cause.since, now))]
+        self._firing[cause.kind, observation.severity] += 1
+        return [self._fire(cause, observation, min(cause.since, now))]
 
     def _downgrade(
-        self, cause: _Cause, sighting: Sighting, is_recovered: IsRecovered, now: float
+        self, cause: _Cause, observation: Sighting, is_recovered: IsRecovered, now: float
     ) -> list[Alert]:
         """Resolve a critical alert once its cause has been only a warning for a minute, so that it can fire again.
 
         Fire a warning if the cause has no other alert. Return the alerts that changed.
         """
-        before = self._warning_since.pop(sighting.cause, now)
-        checked = ((sighting.kind, sighting.subject), *sighting.related)
-        if sighting.severity is Severity.RED or not all(is_recovered(*problem) for problem in checked):
+        before = self._warning_since.pop(observation.cause, now)
+        checked = ((observation.kind, observation.subject), *observation.related)
+        if observation.severity is Severity.RED or not all(is_recovered(*problem) for problem in checked):
             return []
         if now - before < RESOLVE_AFTER_S:
-            self._warning_since[sighting.cause] = min(before, now)
+            self._warning_since[observation.cause] = min(before, now)
             return []
         changed = self._resolve(cause, cause.entries[-1:], before, "downgraded to a warning")
-        return changed if cause.entries else [*changed, self._fire(cause, sighting, before)]
+        return changed if cause.entries else [*changed, self._fire(cause, observation, before)]
 
-    def _fire(self, cause: _Cause, sighting: Sighting, starts_at: float) -> Alert:
+    def _fire(self, cause: _Cause, observation: Sighting, starts_at: float) -> Alert:
         """Create an alert from a sighting, add it to the cause and return it."""
         alert = Alert(
-            self._cluster, sighting.key, sighting.kind, sighting.severity, starts_at, sighting.annotations
+            self._cluster,
+            observation.key,
+            observation.kind,
+            observation.severity,
+            starts_at,
+            observation.annotations,
         )
         cause.entries.append(AlertEntry(alert))
         self.is_changed = True
@@ -284,32 +293,34 @@ class AlertTracker:
         self._restored.discard(name)
         self.is_changed = True
 
-    def _track_cause(self, sighting: Sighting, now: float) -> _Cause:
+    def _track_cause(self, observation: Sighting, now: float) -> _Cause:
         """Create or update the sighting's cause, and return it.
 
         Time in which the cause was absent or explained is not part of its pending period.
         """
-        cause = self._causes.get(sighting.cause)
-        if cause is not None and sighting.cause in self._restored:
+        cause = self._causes.get(observation.cause)
+        if cause is not None and observation.cause in self._restored:
             # A short restart counts as time observed, since finding a problem again takes time. A long one does
             # not.
-            self._restored.remove(sighting.cause)
+            self._restored.remove(observation.cause)
             cause.absent_from, self.is_changed = None, True
             if (
                 cause.is_pending
-                and now - (cause.held_from or now) >= _pending_period_s(cause, sighting) + FORGET_S
+                and now - (cause.held_from or now) >= _pending_period_s(cause, observation) + FORGET_S
             ):
                 cause = None
         if cause is None:
-            since, held_from = sighting.since or now, sighting.held_from or now
-            cause = self._causes[sighting.cause] = _Cause(sighting.kind, sighting.subject, since, held_from)
+            since, held_from = observation.since or now, observation.held_from or now
+            cause = self._causes[observation.cause] = _Cause(
+                observation.kind, observation.subject, since, held_from
+            )
             self.is_changed = True
         before = cause.held_from, cause.absent_from, cause.is_planned
         absent_s = 0.0 if cause.absent_from is None else max(0.0, now - cause.absent_from)
         held_from = now if cause.held_from is None else min(cause.held_from + absent_s, now)
-        cause.held_from = None if sighting.is_explained else held_from
+        cause.held_from = None if observation.is_explained else held_from
         cause.well_from = cause.absent_from = None
-        cause.is_planned |= sighting.is_planned
+        cause.is_planned |= observation.is_planned
         self.is_changed |= before != (cause.held_from, cause.absent_from, cause.is_planned)
         return cause
 
@@ -384,14 +395,16 @@ def parse_receipt(row: Any) -> Receipt:
     return Receipt(str(entry_id), str(receiver_id), bool(is_resolved), float(repeat_until))
 
 
-def _pending_period_s(cause: _Cause, sighting: Sighting) -> float:
+def _pending_period_s(cause: _Cause, observation: Sighting) -> float:
     """Return the pending period of a sighting, which is longer for a planned shutdown that is not critical."""
     return (
-        PLANNED_PENDING_S if cause.is_planned and sighting.severity is not Severity.RED else sighting.hold_s
+        PLANNED_PENDING_S
+        if cause.is_planned and observation.severity is not Severity.RED
+        else observation.hold_s
     )
 
 
-def _summary_sighting(kind: str, covered: Sequence[Sighting]) -> Sighting:
+def _summary_observation(kind: str, covered: Sequence[Sighting]) -> Sighting:
     """Build the one sighting that represents all problems of a kind beyond the limit."""
     severity = (
         Severity.RED if any(sighting.severity is Severity.RED for sighting in covered) else Severity.AMBER

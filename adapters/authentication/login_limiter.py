@@ -174,7 +174,7 @@ class ClusterLoginLimiter:
                     return
 
     async def _attempt_login(
-        self, address: Address, log_in: Callable[[], Awaitable[None]], may_be_wrong: Callable[[], bool]
+        self, address: Address, log_in: Callable[[], Awaitable[None]], may_be_rejected: Callable[[], bool]
     ) -> None:
         """Call `log_in`, and record whether the broker accepted or rejected the credentials."""
         self._in_flight.append(address)
@@ -185,7 +185,7 @@ class ClusterLoginLimiter:
             raise
         except asyncio.CancelledError:
             # Some directory services delay their response to a wrong password beyond any of our timeouts.
-            if may_be_wrong() and not self._accepted_by:
+            if may_be_rejected() and not self._accepted_by:
                 reason = "authentication timed out"
                 self._record_rejection(address, AuthenticationError(str(address), ConnectStep.SASL, reason))
             raise

@@ -31,27 +31,27 @@ def refusal_error(
     return error
 
 
-def _refusal_message(result: ChangeResult, undone: str, needs: str) -> str:
+def _refusal_message(result: ChangeResult, not_done: str, needs: str) -> str:
     """Return the default message for a refused change, based on its error code."""
     match result.code:
         case c if c in AUTHORIZATION_ERROR_CODES:
-            return f"Not authorized: {undone}. Requires {needs or result.code_name.lower()}."
+            return f"Not authorized: {not_done}. Requires {needs or result.code_name.lower()}."
         case c if c == ErrorCode.POLICY_VIOLATION:
-            return f"{undone}: the request violates a cluster policy{broker_message_suffix(result)}"
+            return f"{not_done}: the request violates a cluster policy{broker_message_suffix(result)}"
         case c if c == ErrorCode.THROTTLING_QUOTA_EXCEEDED:
             wait = (
                 f". Try again in {result.throttled_s:.0f}s"
                 if result.throttled_s >= 1
                 else ". Try again shortly"
             )
-            return f"{undone}: your controller mutation quota (controller_mutation_rate) is exceeded{wait}."
+            return f"{not_done}: your controller mutation quota (controller_mutation_rate) is exceeded{wait}."
         case c if c == ErrorCode.NOT_CONTROLLER:
-            return f"{undone}: the active controller is changing. Try again."
+            return f"{not_done}: the active controller is changing. Try again."
     name = result.code_name.replace("_", " ").lower()
     return (
-        f"{undone}: {name}{broker_message_suffix(result)}"
+        f"{not_done}: {name}{broker_message_suffix(result)}"
         if result.message
-        else f"{undone}: {result.reason}."
+        else f"{not_done}: {result.reason}."
     )
 
 

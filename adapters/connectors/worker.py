@@ -72,7 +72,7 @@ T = TypeVar("T")
 class _CacheEntry(NamedTuple):
     """A parsed connector and the JSON that it was parsed from."""
 
-    told: Mapping[str, Any]
+    response: Mapping[str, Any]
     connector: Connector
     is_final: bool
     """Whether parsing the same JSON again would give the same result."""
@@ -98,7 +98,7 @@ class ConnectorListParser:
         """Return the cached entry for a connector if its JSON is unchanged, and parse it otherwise."""
         info, status = item["info"], item["status"]
         cached = self._entries.get(status["name"])
-        if cached is not None and cached.is_final and cached.told == item:
+        if cached is not None and cached.is_final and cached.response == item:
             return cached
         # The list does not show configs, so the declared passwords only matter if a trace may repeat them.
         has_trace = any(part.get("trace") for part in (status["connector"], *status["tasks"]))

@@ -104,7 +104,7 @@ class _CauseAccumulator:
     writer: str | None
     letters: list[LetterId] = field(default_factory=list)
     newest: deque[DeadLetterSummary] = field(default_factory=lambda: deque(maxlen=MAX_LISTED_LETTERS))
-    came_back: int = 0
+    returned: int = 0
     first_ms: int | None = None
     last_ms: int | None = None
 
@@ -113,7 +113,7 @@ class _CauseAccumulator:
         record, letter_id = letter.record, letter.id
         returns = times_sent_back(record.headers)
         self.letters.append(letter_id)
-        self.came_back += bool(returns)
+        self.returned += bool(returns)
         key = record.key if len(record.key or b"") <= _MAX_KEY_BYTES else None
         self.newest.append(
             DeadLetterSummary(letter_id, letter.origin, key, returns, origin_headers(record.headers))
@@ -131,7 +131,7 @@ class _CauseAccumulator:
             if sent_back and topic is not None and (count := len(letters.intersection(self.letters)))
         }
         return CauseCount(
-            cause, self.writer, len(self.letters), sent_back, self.came_back, self.first_ms, self.last_ms,
+            cause, self.writer, len(self.letters), sent_back, self.returned, self.first_ms, self.last_ms,
             tuple(reversed(self.newest)), sent_to,
         )  # fmt: skip
 

@@ -182,21 +182,21 @@ def is_stalled_too_long(part: GroupPartition, detail: GroupDetail, watched_s: fl
     )
 
 
-def _exceeds_stall_timeout(standing: Stall, status: LagStatus | None, behind_s: float | None) -> bool:
+def _exceeds_stall_timeout(stall: Stall, status: LagStatus | None, behind_s: float | None) -> bool:
     """Return whether a stall has lasted longer than its timeout.
 
     If the commit interval is unknown, the age of the oldest unread record also counts as stall time.
     """
-    is_known = standing.paused_s is not None or status in _BLOCKED_STATUSES
-    stalled_s = standing.for_s if is_known else max(standing.for_s, behind_s or 0.0)
-    return stalled_s >= _stall_timeout_s(standing, status)
+    is_known = stall.paused_s is not None or status in _BLOCKED_STATUSES
+    stalled_s = stall.for_s if is_known else max(stall.for_s, behind_s or 0.0)
+    return stalled_s >= _stall_timeout_s(stall, status)
 
 
-def _stall_timeout_s(standing: Stall, status: LagStatus | None) -> float:
+def _stall_timeout_s(stall: Stall, status: LagStatus | None) -> float:
     """Return how long a partition may stall, given its usual commit interval and its status."""
-    if standing.paused_s is None:
+    if stall.paused_s is None:
         return _MIN_OBSERVED_STALL_S if status in _BLOCKED_STATUSES else DEFAULT_STALL_TIMEOUT_S
-    return max(MIN_STALL_TIMEOUT_S, _PAUSE_FACTOR * standing.paused_s)
+    return max(MIN_STALL_TIMEOUT_S, _PAUSE_FACTOR * stall.paused_s)
 
 
 def usual_pause_s(usual_s: float | None, paused_s: float) -> float:

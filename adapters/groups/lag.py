@@ -123,7 +123,7 @@ _PROGRESSING: Final = frozenset({LagStatus.OK, LagStatus.WARNING})
 class _FetchedRecord(NamedTuple):
     """A fetched first unread record, with its write and fetch times as `time.monotonic()` values."""
 
-    asked: int
+    from_offset: int
     """The earliest offset for which this is the next record."""
     record: FirstRecord
     written_at: float | None
@@ -314,7 +314,11 @@ class LagSeries:
         deleted, read = count_lost_records(samples), self._read
         if not deleted:
             return deleted
-        if read is not None and read.asked <= self.committed and read.record.offset >= samples.starts[-1]:
+        if (
+            read is not None
+            and read.from_offset <= self.committed
+            and read.record.offset >= samples.starts[-1]
+        ):
             return 0  # Only transaction markers and aborted records were deleted.
         return deleted - self.is_off_by_one
 
@@ -361,7 +365,7 @@ class LagSeries:
     def _update_first_unread(self) -> None:
         """Recompute the offset of the first unread record, and note when it was first seen to exist."""
         offset, read = max(self.committed + self.is_off_by_one, self._numbers[-1]), self._read
-        is_known = read is not None and read.asked <= offset <= read.record.offset
+        is_known = read is not None and read.from_offset <= offset <= read.record.offset
         self.first_unread = read.record.offset if read is not None and is_known else offset
         if self.first_unread >= self._seen_end:
             self._seen_end, self._seen_ms = self._numbers[_END - _WIDTH], self._numbers[-_WIDTH]
@@ -375,7 +379,7 @@ class LagSeries:
         now, offset, read = time.monotonic(), self.first_unread, self._read
         if not self.has_unread:
             return None
-        if read is not None and read.asked <= offset:
+        if read is not None and read.from_offset <= offset:
             interval_s = DENIED_RETRY_INTERVAL_S if read.record.is_denied else REFETCH_INTERVAL_S
             if now - read.read_at < interval_s:
                 return None
@@ -406,7 +410,7 @@ class LagSeries:
             age_s = now - self._watched_at
         # A fetch that continues the previous one also finds the first record from the earlier offset.
         is_continuation = before is not None and before.record.offset == self._fetch_offset
-        from_offset = before.asked if before is not None and is_continuation else self._fetch_offset
+        from_offset = before.from_offset if before is not None and is_continuation else self._fetch_offset
         self._read = _FetchedRecord(from_offset, record, None if age_s is None else now - age_s, now)
         self._update_first_unread()
 
@@ -421,7 +425,7 @@ class LagSeries:
     def _time_lag(self, key: TopicPartition, ranges: OffsetRangeCache) -> tuple[float | None, bool]:
         """Return the age of the first unread record, None if unknown, and whether it is only a lower bound."""
         now, offset = time.monotonic(), self.first_unread
-        read = self._read if self._read is not None and self._read.asked <= offset else None
+        read = self._read if self._read is not None and self._read.from_offset <= offset else None
         seen_at = min(self._seen_ms / 1000, ranges.seen_at(key, offset))
         at = None if read is None else read.written_at
         if at is not None and at > seen_at + CLOCK_SKEW_S:

@@ -67,7 +67,7 @@ class GroupReader(GroupLister):
         self._pool = pool
         self._load_topics = load_topics
         self._timeout_s = timeout_s
-        self._read_habits = read_habits
+        self._read_patterns = read_habits
         """Reads the commit log of groups that stall while they are observed."""
         self._pattern_queue = CommitPatternQueue()
 
@@ -119,11 +119,11 @@ class GroupReader(GroupLister):
     async def _load_commit_patterns(self, store: GroupStore, until: float) -> None:
         """Read the commit patterns of as many queued groups as possible before the deadline `until`."""
         self._pattern_queue.offer(store.view.details.values())
-        while self._read_habits is not None and time.monotonic() < until:
+        while self._read_patterns is not None and time.monotonic() < until:
             name = self._pattern_queue.next()
             if name is None:
                 return
-            patterns = await self._pattern_queue.read(name, self._read_habits)
+            patterns = await self._pattern_queue.read(name, self._read_patterns)
             await store.write(store.commit_patterns_in_steps(name, patterns))
 
     def _report_hidden_offsets(self, details: Iterable[GroupDetail]) -> None:

@@ -110,7 +110,7 @@ class GroupPoller:
         """Off-screen groups that are new or may be stuck. Their members and first unread records are read too."""
         self._consumer_search: TopicConsumerSearch | None = None
         self._on_view = on_view
-        self._read_habits = read_habits
+        self._read_patterns = read_habits
         self._pattern_queue = CommitPatternQueue()
         self._publish_timer: asyncio.TimerHandle | None = None
 
@@ -272,10 +272,10 @@ class GroupPoller:
 
     def _schedule_commit_patterns(self) -> None:
         """Start reading the commit log of the next queued group, if that is due."""
-        if self._read_habits is not None and self._is_due(_COMMIT_PATTERNS_JOB, READ_INTERVAL_S):
+        if self._read_patterns is not None and self._is_due(_COMMIT_PATTERNS_JOB, READ_INTERVAL_S):
             name = self._pattern_queue.next()
             if name is not None:
-                self._jobs.start(_COMMIT_PATTERNS_JOB, self._load_commit_patterns(name, self._read_habits))
+                self._jobs.start(_COMMIT_PATTERNS_JOB, self._load_commit_patterns(name, self._read_patterns))
 
     async def _load_commit_patterns(self, name: str, read: ReadCommitPatterns) -> None:
         """Read a group's commit patterns from `__consumer_offsets` and store them."""

@@ -70,7 +70,7 @@ _SUSPEND_THRESHOLD_S: Final = 5.0
 class _TimedReport(NamedTuple):
     """A coordinator's report on a group, with the time it was read in seconds since the epoch."""
 
-    told: GroupReport
+    report: GroupReport
     read_at: float
 
 
@@ -242,7 +242,7 @@ class GroupStore:
     def offsets_of(self, name: str) -> CommittedOffsets:
         """Return the group's last known committed offsets, which are empty if none were read."""
         entry = self._reports.get(name)
-        return {} if entry is None else entry.told.offsets or {}
+        return {} if entry is None else entry.report.offsets or {}
 
     def committed(self, names: Iterable[str]) -> Mapping[str, CommittedOffsets]:
         """Return the last known committed offsets by group, to pass to `take_ends` later."""
@@ -363,7 +363,7 @@ class GroupStore:
     def keys_in_steps(self, names: Iterable[str]) -> Steps[set[TopicPartition]]:
         """Return every partition that these groups have committed or are assigned, incrementally."""
         keys: set[TopicPartition] = set()
-        for report in [self._reports[name].told for name in names if name in self._reports]:
+        for report in [self._reports[name].report for name in names if name in self._reports]:
             assigned = () if report.seen is None else (key for key, _ in report.seen.assignments())
             for chunk in step_chunks(chain(report.offsets or (), assigned)):
                 keys.update(chunk)
@@ -387,7 +387,7 @@ class GroupStore:
             entry = self._reports.get(name)
             if entry is None:
                 continue  # It was deleted meanwhile.
-            report = entry.told
+            report = entry.report
             listed, series = self.view.by_name.get(name), self._series.get(name, {})
             parts = yield from build_group_partitions(report, listed, series, self._ranges)
             lag = parts.totals.lag if has_lag and parts is not None and not report.is_partial else None

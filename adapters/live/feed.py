@@ -38,7 +38,7 @@ class Feed:
         pictures = StatePublisher(self._publish, screen=self.screen, is_beside=True)
         pictures.problems.unclean.keep_s = inf  # in the console, the user dismisses it
         self.cluster: LiveCluster = make_cluster(target, pictures)
-        self._on_picture: StateCallback = lambda picture: None
+        self._on_state: StateCallback = lambda picture: None
         self.witness: StateCallback = lambda picture: None
         """A callback that receives every cluster state on the feed's thread, regardless of who displays it."""
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -76,7 +76,7 @@ class Feed:
         """Start delivering cluster states to `on_picture`, on the feed's thread and at most about twenty times
         a second.
         """
-        self._on_picture = on_picture
+        self._on_state = on_picture
         if self._thread is None:
             self._start_thread()
         else:
@@ -161,10 +161,10 @@ class Feed:
 
         return asyncio.run_coroutine_threadsafe(run_work(), loop)
 
-    def _publish(self, picture: ClusterState) -> None:
+    def _publish(self, state: ClusterState) -> None:
         """Pass a new cluster state to `witness` and to the subscriber."""
-        self.witness(picture)
-        self._on_picture(picture)
+        self.witness(state)
+        self._on_state(state)
 
     def _call_on_loop(self, function: Callable[..., object], *arguments: object) -> None:
         """Schedule a call on the feed's event loop, or queue it if the thread has not started yet."""

@@ -142,7 +142,7 @@ class StatePublisher(SnapshotPublisher):
         super().__init__(reducer=TimelineReducer(screen=screen))
         self.problems = ProblemDetector(screen)
         self.picture = ClusterState()
-        self._on_picture = on_picture
+        self._on_state = on_picture
         self._listeners: list[StateListener] = []
         self._rates, self._groups = self.picture.rates, self.picture.groups
         self._connectors = self.picture.connectors
@@ -306,7 +306,7 @@ class StatePublisher(SnapshotPublisher):
         )
         return before if picture.is_same(before) else precompute_totals(picture), is_complete
 
-    def _publish(self, updates: _PendingUpdates, picture: ClusterState, is_complete: bool) -> None:
+    def _publish(self, updates: _PendingUpdates, state: ClusterState, is_complete: bool) -> None:
         """Notify the listeners, publish the state if it is new, and schedule a resync if events were lost."""
         loop, before = asyncio.get_running_loop(), self.picture
         self._next_at = loop.time() + BATCH_S
@@ -321,13 +321,13 @@ class StatePublisher(SnapshotPublisher):
         for listener in self._listeners:
             if updates.events:
                 listener.events(updates.events)
-            listener.picture(picture)
-        if picture is before:
+            listener.picture(state)
+        if state is before:
             return
-        self.picture = picture
-        if picture.snapshot.is_loaded and not before.snapshot.is_loaded:
+        self.picture = state
+        if state.snapshot.is_loaded and not before.snapshot.is_loaded:
             freeze_loaded_objects()
-        self._on_picture(picture)
+        self._on_state(state)
 
     def _schedule_problem_check(self) -> None:
         """Schedule a new state for when the problems change through time alone, even if no event arrives."""

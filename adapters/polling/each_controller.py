@@ -55,7 +55,7 @@ class EachControllerPoller(Poller):
         self._unidentified: Sequence[Address] = ()
         """The addresses of controllers whose ID is unknown."""
         self._looked_up_at = -LOOKUP_INTERVAL_S
-        self._heard_at: dict[int | str | None, float] = {}
+        self._last_contact_at: dict[int | str | None, float] = {}
         """When the leader or ktui last heard from each controller, in seconds since the epoch."""
         self._log_ends: dict[int | str | None, int] = {}
         self._last_results: tuple[ControllerProbe, ...] = ()
@@ -86,9 +86,9 @@ class EachControllerPoller(Poller):
             if voter.log_end_offset is not None:
                 self._log_ends[voter.id] = voter.log_end_offset
             if voter.id == quorum.leader_id:
-                self._heard_at[voter.id] = now
+                self._last_contact_at[voter.id] = now
             elif voter.caught_up_age_s is not None:
-                self._heard_at[voter.id] = now - voter.caught_up_age_s
+                self._last_contact_at[voter.id] = now - voter.caught_up_age_s
 
     async def poll(self) -> None:
         """Wait until the quorum is unhealthy, then query all controllers and report the results if they changed."""
@@ -179,9 +179,9 @@ class EachControllerPoller(Poller):
         elif result.answers:
             since = None if before is None else now
         else:
-            since = self._heard_at.get(key)
+            since = self._last_contact_at.get(key)
         if result.answers:
-            self._heard_at[key] = now
+            self._last_contact_at[key] = now
         is_reported_by_leader = result.answers and self._has_leader
         return replace(
             result, since=since, log_end=None if is_reported_by_leader else self._log_ends.get(key)

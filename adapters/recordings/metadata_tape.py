@@ -176,7 +176,6 @@ class MetadataLogTape:
         self._files = find_files(folder)
         self._corruption: dict[int, str] = {}
         """The corruption messages, by log offset."""
-        self._is_cut_short = False
         self._last_offset = -1
         self._first_at = self._ends_at = 0.0
         self._starts = self._find_start_points(self._files)

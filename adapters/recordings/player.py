@@ -47,16 +47,16 @@ class _ComparableState(NamedTuple):
     """The parts of the replayed state that are compared to detect a change."""
 
     snapshot: ClusterSnapshot
-    wrong: frozenset[str]
+    problems: frozenset[str]
     """The keys of the recorded problems."""
 
     def differs(self, before: _ComparableState) -> bool:
         """Return whether the problems or the snapshot have changed significantly since `before`."""
-        return self.wrong != before.wrong or is_change(before.snapshot, self.snapshot)
+        return self.problems != before.problems or is_change(before.snapshot, self.snapshot)
 
-    def troubles(self) -> frozenset[str]:
+    def all_problems(self) -> frozenset[str]:
         """Return the keys of the recorded problems and of the problems found in the snapshot."""
-        return problem_keys(self.snapshot) | self.wrong
+        return problem_keys(self.snapshot) | self.problems
 
 
 @method_aliases(hole_ends_at="gap_ends_at", look_for_problem="find_next_problem", recall="load_history")
@@ -68,7 +68,7 @@ class Player:
         self.tape = tape
         self.reducer = TimelineReducer()
         self.pulse = SourceHealth()
-        self._pulse_at = tape.begins_at
+        self._health_at = tape.begins_at
         self.at = tape.begins_at
         """The current playback time."""
         self.shown = DerivedState()
@@ -119,7 +119,7 @@ class Player:
         The value keeps growing during gaps in the recording.
         """
         recorded_s = self.pulse.silent_s
-        return None if recorded_s is None else recorded_s + max(0.0, self.at - self._pulse_at)
+        return None if recorded_s is None else recorded_s + max(0.0, self.at - self._health_at)
 
     def timeline(self) -> TimelineSnapshot:
         """Return the events since the chapter at which playback started.
@@ -155,7 +155,9 @@ class Player:
         Return True if a problem was found, False at the end of the tape, or None if the step limit was reached.
         Call the method again to continue the search.
         """
-        known = self._comparable_state().troubles() if self._known_problems is None else self._known_problems
+        known = (
+            self._comparable_state().all_problems() if self._known_problems is None else self._known_problems
+        )
         for _ in range(most):
             if self._next is None:
                 self.at, self._known_problems = self.tape.ends_at, None
@@ -163,7 +165,7 @@ class Player:
             snapshot, problems = self.snapshot, self.shown.problems()
             self._play_next_step()
             is_same = self.snapshot is snapshot and self.shown.problems() is problems
-            current = known if is_same else self._comparable_state().troubles()
+            current = known if is_same else self._comparable_state().all_problems()
             if not current <= known:
                 self._stop_at_last_step()
                 return True
@@ -289,7 +291,7 @@ class Player:
             case DerivedStep():
                 self._apply_derived(step)
             case HealthStep(pulse=pulse):
-                self.pulse, self._pulse_at = pulse, step.at
+                self.pulse, self._health_at = pulse, step.at
             case DataLossStep(sentence=sentence):
                 self._loss_reason = sentence
         self._flush_timeline()
@@ -338,7 +340,7 @@ class Player:
     def _load_side_state(self, opening: ChapterState) -> None:
         """Load the rates, connection health, groups, connectors and problems from a chapter's state."""
         self._rates, self._rates_snapshot = opening.rates, None
-        self.pulse, self._pulse_at = opening.pulse, opening.at
+        self.pulse, self._health_at = opening.pulse, opening.at
         self.shown = opening.shown
         self._report_connectors(opening.at)
 

@@ -95,7 +95,7 @@ class Recorder:
         """The time of the last event batch, until the cluster state for that batch arrives."""
         self._chapter_at: float | None = None
         self._needs_chapter = True
-        self._begins_anew = True
+        self._follows_gap = True
         self._synced_at = self._clock()
         self._failed: str | None = None
         self._dropped = 0
@@ -142,7 +142,7 @@ class Recorder:
         except OSError as error:
             # The chapter's zlib stream now has a gap, so a new chapter must start.
             self._failed = error.strerror or str(error)
-            self._needs_chapter = self._begins_anew = True
+            self._needs_chapter = self._follows_gap = True
             self._pending = StepsWriter()
 
     def _is_chapter_due(self, now: float) -> bool:
@@ -155,7 +155,7 @@ class Recorder:
         max_age_s = SMALL_CHAPTER_S if file.state_bytes <= SMALL_STATE_BYTES else MAX_CHAPTER_S
         return age_s >= max_age_s or (age_s >= MIN_CHAPTER_S and is_long)
 
-    def _begin_chapter(self, now: float, pulse: SourceHealth) -> None:
+    def _begin_chapter(self, now: float, health: SourceHealth) -> None:
         """Free space and write the full state as a new chapter. Do nothing until the cluster has loaded."""
         reducer = self._reducer
         if not (reducer.snapshot.brokers_loaded or reducer.snapshot.is_loaded):
@@ -163,11 +163,11 @@ class Recorder:
         self._check_cluster_id(reducer.snapshot.cluster_id)
         self._dropped += self._file.free_space(now)
         payload = encode_chapter_state(
-            self._name, __version__, reducer.checkpoint(), self._rates, pulse, self._shown
+            self._name, __version__, reducer.checkpoint(), self._rates, health, self._shown
         )
-        self._file.begin_chapter(now, payload, begins_anew=self._begins_anew)
+        self._file.begin_chapter(now, payload, begins_anew=self._follows_gap)
         self._chapter_at, self._chapters = now, self._chapters + 1
-        self._needs_chapter = self._begins_anew = False
+        self._needs_chapter = self._follows_gap = False
         self._skimmer = Skimmer()
 
     def _check_cluster_id(self, cluster_id: str | None) -> None:

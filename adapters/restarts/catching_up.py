@@ -69,11 +69,13 @@ async def measure_replica_gaps(
     return ReplicaGaps(timing.at, gaps, frozenset(leaders.keys() - gaps.keys()))
 
 
-def _awaited_replicas(snapshot: ClusterSnapshot, judgement: StopAssessment) -> Iterator[tuple[_Replica, int]]:
+def _awaited_replicas(
+    snapshot: ClusterSnapshot, assessment: StopAssessment
+) -> Iterator[tuple[_Replica, int]]:
     """Yield each out-of-sync replica that blocks a stop, with the leader of its partition."""
     blocks = {
         (topic, index, broker)
-        for verdict in judgement.verdicts
+        for verdict in assessment.verdicts
         for reason in verdict.blocks
         for topic, index in islice(reason.partitions, MAX_MEASURED_PARTITIONS)
         for broker in reason.waits_for

@@ -50,7 +50,7 @@ def _assess_running_nodes(
     snapshot: ClusterSnapshot,
     controllers: ControllerQuorum,
     stop_of: Mapping[int, frozenset[int]],
-    answering: Collection[int] | None,
+    responsive: Collection[int] | None,
     margin: int,
     evidence: ProbeResults | None,
 ) -> Iterator[StopVerdict]:
@@ -59,7 +59,7 @@ def _assess_running_nodes(
     `stop_of` maps a node to all nodes that stop with it.
     """
     up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    responding = up if answering is None else up.intersection(answering)
+    responding = up if responsive is None else up.intersection(responsive)
     survey = StopSurvey(stop_of, responding, margin)
     survey.scan(snapshot.topics)
     harms, has_lists = survey.reasons(), survey.has_replica_lists

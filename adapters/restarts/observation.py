@@ -79,9 +79,9 @@ def node_statuses(
             yield RestartNodeState(id, is_up, may_stop(id), is_controller=True, is_active=id == active)
 
 
-def _unresponsive_brokers(judgement: StopAssessment | None) -> Iterator[int]:
+def _unresponsive_brokers(assessment: StopAssessment | None) -> Iterator[int]:
     """Yield the brokers that the metadata lists as up but that did not respond to the stop check."""
-    for verdict in () if judgement is None else judgement.verdicts:
+    for verdict in () if assessment is None else assessment.verdicts:
         for reason in verdict.blocks:
             if reason.unseen is MissingEvidence.BROKERS:
                 yield from reason.waits_for

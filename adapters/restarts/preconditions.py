@@ -96,7 +96,7 @@ def _check_metadata(snapshot: ClusterSnapshot) -> Blocks:
 
 
 def _check_controller(
-    snapshot: ClusterSnapshot, controllers: ControllerQuorum, answering: Collection[int]
+    snapshot: ClusterSnapshot, controllers: ControllerQuorum, responsive: Collection[int]
 ) -> Blocks:
     """Return a block unless the cluster is known to have a working active controller."""
     if controllers.general is not None:
@@ -107,7 +107,7 @@ def _check_controller(
         detail = "the brokers report neither KRaft nor ZooKeeper mode"
         return unverified_blocks(MissingEvidence.CONTROLLERS, detail, is_permanent=True)
     # Brokers keep naming the last controller after it has died, so it has to respond itself.
-    responds = snapshot.controller is not None and snapshot.controller.id in answering
+    responds = snapshot.controller is not None and snapshot.controller.id in responsive
     return VERIFIED if responds else (CONTROLLERS_UNKNOWN,)
 
 

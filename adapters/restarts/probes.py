@@ -137,14 +137,14 @@ class StopProbes:
         return VERIFIED if last_error is None else unverified_blocks(MissingEvidence.ZOOKEEPER, last_error)
 
     async def _zookeeper_mode_broker(
-        self, snapshot: ClusterSnapshot, answering: frozenset[int]
+        self, snapshot: ClusterSnapshot, responsive: frozenset[int]
     ) -> tuple[Link, bool]:
         """Return a link to a broker that still uses ZooKeeper, and whether that broker is migrating.
 
         The controller is preferred, because its session is the one that elects leaders.
         """
         controller = None if snapshot.controller is None else snapshot.controller.id
-        for broker in sorted(answering, key=lambda broker: (broker != controller, broker)):
+        for broker in sorted(responsive, key=lambda broker: (broker != controller, broker)):
             versions = await self._client.on_broker(ApiKey.API_VERSIONS, broker, api_versions)
             if detect_mode(versions) is Mode.ZOOKEEPER:
                 return self._client.link(ApiKey.DESCRIBE_CONFIGS, broker), versions.is_migrating

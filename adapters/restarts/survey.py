@@ -127,7 +127,7 @@ class StopEffectsCache(dict[tuple[int, int], StopEffects]):
         """Create the cache. `stop_of` maps each assessed broker to all brokers that stop with it, including itself."""
         super().__init__()
         self._stop_of = stop_of
-        self._answering = answering
+        self._responsive = answering
         self._margin = margin
         self._min_isr = min_isr
         self._is_strict = is_strict
@@ -155,7 +155,7 @@ class StopEffectsCache(dict[tuple[int, int], StopEffects]):
             needed = min(needed, len(replicas))
         for stop in {self._stop_of[broker] for broker in replicas if broker in self._stop_of}:
             stopped = stop & replicas
-            after = PartitionReplicas(replicas, isr & (self._answering | stopped), needed).after_stopping(
+            after = PartitionReplicas(replicas, isr & (self._responsive | stopped), needed).after_stopping(
                 stopped, self._margin
             )
             yield from ((broker, after) for broker in stopped)
@@ -171,7 +171,7 @@ class StopSurvey:
     def __init__(self, stop_of: Mapping[int, frozenset[int]], answering: frozenset[int], margin: int) -> None:
         """Create an empty survey. The arguments are passed on to `StopEffectsCache`."""
         self._stop_of: Final = stop_of
-        self._answering: Final = answering
+        self._responsive: Final = answering
         self._margin: Final = margin
         self._caches: Final[dict[tuple[int | None, bool], StopEffectsCache]] = {}
         self._counts: Final[Counter[StopEffects]] = Counter()
@@ -228,7 +228,7 @@ class StopSurvey:
         cache = self._caches.get(cache_key)
         if cache is None:
             cache = self._caches[cache_key] = StopEffectsCache(
-                self._stop_of, self._answering, self._margin, *cache_key
+                self._stop_of, self._responsive, self._margin, *cache_key
             )
         tables = [topic.table for topic in topics]
         replicas, in_sync = (joined_columns(tables, column) for column in (Column.REPLICAS, Column.ISR))

@@ -69,7 +69,7 @@ class _Request(NamedTuple):
 
     store: dict[Any, Any]
     key: Hashable
-    ask: Callable[[], object]
+    call: Callable[[], object]
 
 
 @method_aliases(look_at="set_visible", make_stale="invalidate", page_wanted="selected_version")
@@ -192,7 +192,7 @@ class SubjectCache:
     async def _run_request(self, request: _Request) -> None:
         """Run a request and cache its result. On failure, record the error and keep the previous value."""
         try:
-            request.store[request.key] = await call_registry(request.ask)
+            request.store[request.key] = await call_registry(request.call)
         except AdapterError as error:
             self.problems[request.key] = str(error)
         else:

@@ -224,12 +224,12 @@ class IncidentTracker:
             incident.back = item
         self._report(incident, item)
         self._attribute_to_broker(
-            incident, broker, at, away=entry.kind in BROKER_DOWN_KINDS, back=entry.kind in BROKER_UP_KINDS
+            incident, broker, at, has_left=entry.kind in BROKER_DOWN_KINDS, back=entry.kind in BROKER_UP_KINDS
         )
         self._report_waiting(lambda owner, _: owner is incident)
 
     def _attribute_to_broker(
-        self, incident: Incident, broker: int, at: float, *, away: bool, back: bool
+        self, incident: Incident, broker: int, at: float, *, has_left: bool, back: bool
     ) -> None:
         """Move the recent or held-back changes that a broker's departure or return explains into its incident."""
         self._cause_wait.end(broker)
@@ -244,15 +244,15 @@ class IncidentTracker:
             if unattributed.is_open or not self.store.contains(unattributed):
                 continue
             for item in list(unattributed.held):
-                is_caused = (away and broker in item.ties.away) or (back and broker in item.ties.back)
+                is_caused = (has_left and broker in item.ties.away) or (back and broker in item.ties.back)
                 is_caused = is_caused or (
-                    away and not item.ties.away and _restores_lost_leaders(incident, item.part)
+                    has_left and not item.ties.away and _restores_lost_leaders(incident, item.part)
                 )
                 is_recent = item.due is not None or _is_within(
                     ATTRIBUTION_WINDOW_S, item.part.stamp.seen_at, at
                 )
                 if is_caused and is_recent:
-                    item.is_return = not away
+                    item.is_return = not has_left
                     unattributed.remove(item)
                     self._add_item(incident, item)
                     adopted.add(id(item))

@@ -285,9 +285,9 @@ class SshTunnel(Tunnel):
         self._may_use_askpass = True
         self.retry_now()  # A user who selects a cluster can be prompted again, even after a typo.
         with contextlib.suppress(TunnelError):
-            self._ensure_master(may_ask=True)
+            self._ensure_master(can_prompt=True)
 
-    def _ensure_master(self, *, may_ask: bool = False) -> SshConnection:
+    def _ensure_master(self, *, can_prompt: bool = False) -> SshConnection:
         """Return the live master connection, starting one if needed. Raises TunnelError on failure or during a backoff.
 
         This ignores the caller's timeout, so that the next caller finds the connection ready.
@@ -298,7 +298,7 @@ class SshTunnel(Tunnel):
             if self._login_backoff.wait_s or self._clock() < self._next_at:
                 raise TunnelError(self._failure)
             try:
-                self._master = self._start_master(may_ask)
+                self._master = self._start_master(can_prompt)
             except TunnelError as failure:
                 self._record_failure(str(failure))
                 raise
@@ -314,16 +314,16 @@ class SshTunnel(Tunnel):
         if _AUTH_REJECTED.search(reason):
             self._login_backoff.record_rejection()
 
-    def _start_master(self, may_ask: bool) -> SshConnection:
+    def _start_master(self, can_prompt: bool) -> SshConnection:
         """Start a master connection and wait until it has authenticated. Raises TunnelError on failure."""
         control_path = ProcessWatchdog.instance().folder / str(next(_master_ids))
         try:
             master = SshConnection(
-                control_path, self._destination, may_ask=may_ask, may_use_askpass=self._may_use_askpass
+                control_path, self._destination, may_ask=can_prompt, may_use_askpass=self._may_use_askpass
             )
         except OSError as error:
             raise TunnelError(f"ssh cannot be started: {error.strerror}") from None
-        if not master.wait_until_ready(None if may_ask else _LOGIN_TIMEOUT_S):
+        if not master.wait_until_ready(None if can_prompt else _LOGIN_TIMEOUT_S):
             raise TunnelError(
                 f"cannot open an SSH connection to {self._host}: {master.failure_reason or 'timed out'}"
             )

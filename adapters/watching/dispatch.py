@@ -36,7 +36,7 @@ class AlertDispatcher:
     ) -> None:
         self._tracker = book
         self._save_receipts = keep
-        self._say = say
+        self._log = say
         self._senders = {receiver.id: AlertSender(receiver, book, keep, say) for receiver in receivers}
         self._unloaded = dict(loaders)
         self._reloads = {setting: asyncio.Event() for setting in loaders}
@@ -88,11 +88,11 @@ class AlertDispatcher:
         receiver = await self._load(setting)
         del self._unloaded[setting]
         if self.errors.pop(setting, None) is not None:
-            self._say(f"{setting} is now readable; sending alerts to {receiver.name}")
+            self._log(f"{setting} is now readable; sending alerts to {receiver.name}")
         self._update_has_tried()
         if receiver.id not in self._senders:  # a receiver that is named twice gets each alert once
             sender = self._senders[receiver.id] = AlertSender(
-                receiver, self._tracker, self._save_receipts, self._say
+                receiver, self._tracker, self._save_receipts, self._log
             )
             await sender.run()
 
@@ -106,7 +106,7 @@ class AlertDispatcher:
             if not isinstance(outcome, ConfigError):
                 raise outcome
             if str(outcome) != str(self.errors.get(setting)):
-                self._say(f"cannot send alerts to {setting}: {outcome}")
+                self._log(f"cannot send alerts to {setting}: {outcome}")
             self.errors[setting] = outcome
             self._update_has_tried()
             with contextlib.suppress(TimeoutError):

@@ -160,7 +160,7 @@ class ClusterWatcher:
         )
         self._exporter: MetricsExporter | None = None
         self._health = WatcherHealth()
-        self._cached_sightings: tuple[ProblemsSnapshot | None, list[Sighting]] = (None, [])
+        self._cached_observations: tuple[ProblemsSnapshot | None, list[Sighting]] = (None, [])
         self._unavailable_at = time.monotonic()
         self._reported: dict[str, str | None] = {"sight": NO_RESPONSE_YET}
 
@@ -210,7 +210,7 @@ class ClusterWatcher:
             self._unavailable_at = time.monotonic()
         watched_s, sightings = (
             time.monotonic() - self._unavailable_at,
-            list(self._current_sightings(picture, unavailable_reason)),
+            list(self._current_observations(picture, unavailable_reason)),
         )
 
         def is_recovered(kind: str, subject: str | None) -> bool:
@@ -227,7 +227,7 @@ class ClusterWatcher:
         if changed_alerts:
             self.dispatch.wake()
         if unavailable_reason != NO_RESPONSE_YET:
-            self._update_history(sightings, now, is_blind=unavailable_reason is not None)
+            self._update_history(sightings, now, is_unreadable=unavailable_reason is not None)
         self._update_health(picture, unavailable_reason, now)
 
     def _resolve_ignored(self, now: float) -> list[Alert]:
@@ -235,19 +235,21 @@ class ClusterWatcher:
         before, self._limits = self._limits, self.sight.limits
         return [] if before == self._limits else self._tracker.resolve_ignored(self._limits.ignores_key, now)
 
-    def _current_sightings(self, picture: ClusterState, unavailable_reason: str | None) -> Iterator[Sighting]:
+    def _current_observations(
+        self, state: ClusterState, unavailable_reason: str | None
+    ) -> Iterator[Sighting]:
         """Yield the conditions to alert on: the cluster's problems, and any gaps in the watcher's view of it."""
-        if self._cached_sightings[0] is not picture.problems:
-            self._cached_sightings = (
-                picture.problems,
-                list(causes.problem_sightings(picture, self.orders.annotate)),
+        if self._cached_observations[0] is not state.problems:
+            self._cached_observations = (
+                state.problems,
+                list(causes.problem_sightings(state, self.orders.annotate)),
             )
         has_access_error = self.sight.access_error is not None
-        yield from () if has_access_error else self._cached_sightings[1]
+        yield from () if has_access_error else self._cached_observations[1]
         if unavailable_reason is None:
-            gaps = list(causes.partly_blind_sightings(picture))
+            gaps = list(causes.partly_blind_sightings(state))
         else:
-            is_explained = not has_access_error and bool(picture.problems.of(*_UNREACHABLE_KINDS))
+            is_explained = not has_access_error and bool(state.problems.of(*_UNREACHABLE_KINDS))
             gaps = [replace(causes.blind_sighting(unavailable_reason), is_explained=is_explained)]
         limits = self.sight.limits
         yield from (gap for gap in gaps if not (limits.ignores_key(BLIND) or limits.ignores_key(gap.key)))
@@ -265,20 +267,24 @@ class ClusterWatcher:
             # the next tick saves them with the alerts, or reports why it cannot
             self._tracker.is_changed = True
 
-    def _update_history(self, sightings: Sequence[Sighting], now: float, *, is_blind: bool) -> None:
+    def _update_history(self, observations: Sequence[Sighting], now: float, *, is_unreadable: bool) -> None:
         """Add the current health and worst problem to the health history, and save it when due.
 
         Active alerts count too, because after a restart they know of a stuck group before the problem list
         does.
         """
-        problems: list[Sighting | Alert] = [problem for problem in sightings if not problem.is_explained]
+        problems: list[Sighting | Alert] = [problem for problem in observations if not problem.is_explained]
         problems += self._tracker.active_alerts
-        relevant = (problem for problem in problems if is_blind or problem.kind != BLIND)
+        relevant = (problem for problem in problems if is_unreadable or problem.kind != BLIND)
         worst = min(relevant, key=lambda problem: problem.severity is not Severity.RED, default=None)
-        has_gap = any(problem.kind == BLIND for problem in sightings) or self._has_gap_without_alert()
+        has_gap = any(problem.kind == BLIND for problem in observations) or self._has_gap_without_alert()
         quiet_state = HealthState.PARTLY_KNOWN if has_gap else HealthState.WELL
         state = (
-            HealthState.BLIND if is_blind else quiet_state if worst is None else HealthState(worst.severity)
+            HealthState.BLIND
+            if is_unreadable
+            else quiet_state
+            if worst is None
+            else HealthState(worst.severity)
         )
         details = () if worst is None else (worst.key, worst.annotations.get("summary"))
         self._history = self._history.with_observation(now, state, *details)
@@ -295,15 +301,15 @@ class ClusterWatcher:
         gaps |= causes.unsupported_gaps(self.sight.picture)
         return bool(gaps) and not self._limits.ignores_key(BLIND)
 
-    def _update_health(self, picture: ClusterState, unavailable_reason: str | None, now: float) -> None:
+    def _update_health(self, state: ClusterState, unavailable_reason: str | None, now: float) -> None:
         """Update the watcher's health metrics, and report when outages and write failures begin or end."""
         recording, is_up = self.orders.recording, unavailable_reason is None
         failures = {"memory": self._store.failure, **({"recording": recording.failure} if recording else {})}
         self._health = WatcherHealth(
             is_up,
             now - self.sight.silent_s if is_up else self._health.looked_at,
-            () if self.sight.access_error else picture.problems.problems,
-            (*picture.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
+            () if self.sight.access_error else state.problems.problems,
+            (*state.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
             sum(entry.alert.ends_at is None for entry in self._tracker.entries),
             self.dispatch.waiting,
             [(store, failure is not None) for store, failure in failures.items()],

@@ -100,7 +100,7 @@ class ZooKeeperSource:
         self._topics: TopicsFollower | None = None
         self._visible_topics: Collection[str] = ()
         self._period_s = PERIOD_S
-        self._heard_at: float | None = None
+        self._last_contact_at: float | None = None
         self._must_reread: set[str] = set()
         self._was_lost = False
         self._restart_requested = asyncio.Event()
@@ -162,8 +162,8 @@ class ZooKeeperSource:
     def heard_at(self) -> float | None:
         """Return the `time.monotonic()` of the last response, or None if there has been none."""
         if self._session is not None and self._session.heard_at is not None:
-            self._heard_at = self._session.heard_at
-        return self._heard_at
+            self._last_contact_at = self._session.heard_at
+        return self._last_contact_at
 
     def last_error(self) -> str | None:
         """Return a message while ZooKeeper is not responding or its data cannot be trusted, otherwise None."""

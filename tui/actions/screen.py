@@ -15,9 +15,9 @@ if TYPE_CHECKING:
     from ktui.tui.actions.selection import SelectionSource
 
 
-def _always_true(picture: ClusterState) -> bool:
+def _always_true(state: ClusterState) -> bool:
     """Return True for any cluster state. This is the default for a screen's predicates."""
-    del picture
+    del state
     return True
 
 

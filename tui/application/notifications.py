@@ -25,7 +25,7 @@ UNFINISHED: Final = "▲ Needs attention"
 class NotifyingApp(App[Any]):
     """A Textual application that shows notifications without duplicating one that is still visible."""
 
-    _last_remark = ""
+    _last_hint = ""
 
     def say(self, sentence: str) -> None:
         """Show a transient notification, unless the same text is already visible."""
@@ -57,9 +57,9 @@ class NotifyingApp(App[Any]):
     def remark(self, sentence: str) -> None:
         """Show brief feedback for a key press, replacing the previous feedback."""
         text = safe(sentence)
-        if self._last_remark != text:
-            self._dismiss_notification(self._last_remark)
-        self._last_remark = text
+        if self._last_hint != text:
+            self._dismiss_notification(self._last_hint)
+        self._last_hint = text
         self.say(sentence)
 
     def refuse(self, sentence: str, *, was_made: bool = False) -> None:

@@ -65,35 +65,35 @@ class StartupPreview:
             self._is_drawn = True
             draw(self._render_ansi(picture))
 
-    def _render_ansi(self, picture: ClusterState) -> str:
+    def _render_ansi(self, state: ClusterState) -> str:
         """Render the preview as text with ANSI positioning and color codes."""
         return "".join(
             f"\x1b[{number};1H{to_ansi(line, has_colours=self._has_colours)}\x1b[K"
-            for number, line in enumerate(self._preview_lines(picture), 1)
+            for number, line in enumerate(self._preview_lines(state), 1)
         )
 
-    def _preview_lines(self, picture: ClusterState) -> Iterator[Line]:
+    def _preview_lines(self, state: ClusterState) -> Iterator[Line]:
         """Yield the header line and, if enabled, the topic list."""
-        snapshot = picture.snapshot
+        snapshot = state.snapshot
         surroundings = replace(
-            self._surroundings, verdict=health_verdict(snapshot, picture.problems, now=snapshot.taken_at)
+            self._surroundings, verdict=health_verdict(snapshot, state.problems, now=snapshot.taken_at)
         )
         yield arrange(header_segments(snapshot, surroundings), self._columns)
         if self._has_topics:
             yield ()
-            yield from self._topic_lines(picture)
+            yield from self._topic_lines(state)
 
-    def _topic_lines(self, picture: ClusterState) -> Iterator[Line]:
+    def _topic_lines(self, state: ClusterState) -> Iterator[Line]:
         """Yield the title, the column headers and as many topic rows as fit in the terminal."""
-        topics, width = picture.snapshot.topics, self._columns - SCROLLBAR
+        topics, width = state.snapshot.topics, self._columns - SCROLLBAR
         spark_width = IN_TABLES.at(self._columns)
         look = replace(
-            TopicRowContext.from_snapshot(picture.snapshot, picture.problems),
+            TopicRowContext.from_snapshot(state.snapshot, state.problems),
             rates=RateRenderer(spark_width=spark_width),
         )
         rows, column = TopicRows(initial_topic_index(topics), look), default_sort_column(topics)
         placed = lay_out(
-            columns(spark_width, TopicColumnWidths.from_snapshot(picture.snapshot)), width - GUTTER
+            columns(spark_width, TopicColumnWidths.from_snapshot(state.snapshot)), width - GUTTER
         )
         yield title(rows.count, len(topics) if rows.count == len(topics) else None)
         yield (header_line(placed, (column, column in GREATEST_FIRST)),)

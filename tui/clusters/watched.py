@@ -80,7 +80,7 @@ class WatchedCluster:
         self.feed: Feed | None = None
         self.among = 1
         """The number of clusters in the list."""
-        self._on_news = on_news
+        self._on_update = on_news
         self._summary = ClusterSummary(name)
         self._failure: AdapterError | None = None
         self._snoozed = SnoozedProblems(default_snooze_path())
@@ -120,7 +120,7 @@ class WatchedCluster:
             with self._feed_lock:
                 if attempt == self._attempt_count:
                     self.start_feed(feed)
-        self._on_news()
+        self._on_update()
 
     def start_feed(self, feed: Feed) -> None:
         """Attach to a feed and start it."""
@@ -203,13 +203,15 @@ class WatchedCluster:
 
     # Feed updates
 
-    def _handle_state(self, feed: Feed, picture: ClusterState) -> None:
+    def _handle_state(self, feed: Feed, cluster_state: ClusterState) -> None:
         """Update the summary and history from a new state, adjust the polling rate and report health changes."""
         if feed is not self.feed:
             return
         now, before = time.time(), self._summary
-        problems = self._snoozed.apply_to(picture.problems, picture.snapshot.cluster_id or self.name)
-        summary = _evaluate_health(replace(before, picture=picture, problems=problems), feed)
+        problems = self._snoozed.apply_to(
+            cluster_state.problems, cluster_state.snapshot.cluster_id or self.name
+        )
+        summary = _evaluate_health(replace(before, picture=cluster_state, problems=problems), feed)
         worst = summary.worst
         if (state := HISTORY_STATES.get(summary.health)) is not None:
             problem_details = (None, None) if worst is None else (worst.key, problem_title(worst))
@@ -225,7 +227,7 @@ class WatchedCluster:
         if not self._is_lent and not self._is_slow:
             self._advance_initial_poll(feed, summary)
         if (summary.health, worst and worst.key) != (before.health, before.worst and before.worst.key):
-            self._on_news()
+            self._on_update()
 
     def _is_first_login_rejected(self, feed: Feed) -> bool:
         """Return whether authentication was rejected before the cluster ever responded, with no console open.
@@ -242,7 +244,7 @@ class WatchedCluster:
             if feed is self.feed and not self._is_lent:
                 self._failure, self.feed = feed.cluster.poll.last_error(), None
                 feed.stop(0)
-        self._on_news()
+        self._on_update()
 
     def _update_hourly_rates(self, summary: ClusterSummary, now: float) -> tuple[float | None, ...]:
         """Record the current message rate, and return the rate for each minute of the last hour."""
@@ -386,9 +388,9 @@ def _evaluate_health(summary: ClusterSummary, feed: Feed) -> ClusterSummary:
     )
 
 
-def _mark_unresponsive(summary: ClusterSummary, reason: str, trouble: str = NOT_RESPONDING) -> ClusterSummary:
+def _mark_unresponsive(summary: ClusterSummary, reason: str, label: str = NOT_RESPONDING) -> ClusterSummary:
     """Return the summary marked as not responding, with the given reason."""
-    return replace(summary, health=ClusterHealth.SILENT, is_answering=False, trouble=trouble, reason=reason)
+    return replace(summary, health=ClusterHealth.SILENT, is_answering=False, trouble=label, reason=reason)
 
 
 def _mark_open_failed(summary: ClusterSummary, error: AdapterError) -> ClusterSummary:

@@ -225,10 +225,10 @@ class ChangeDialog(ConfirmName):
             may_start = outcome.is_done and self._has_waited and isinstance(self._change, ResetOffsets)
             self._show_outcome(
                 (*outcome_lines(outcome), *(_RESTART_HINT if may_start else ())),
-                went_well=is_successful(outcome),
+                succeeded=is_successful(outcome),
             )
         except AdapterError as error:
-            self._show_outcome(((TextRun(safe(str(error)), Tone.BAD),),), went_well=False)
+            self._show_outcome(((TextRun(safe(str(error)), Tone.BAD),),), succeeded=False)
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""
@@ -246,7 +246,7 @@ class ChangeDialog(ConfirmName):
             return
         self.set_status((line(TextRun(safe(event.sentence), Tone.MUTED)),))
 
-    def _show_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
+    def _show_outcome(self, lines: tuple[Line, ...], *, succeeded: bool) -> None:
         """Refresh the console and report the outcome.
 
         A failure is shown in the dialog if it is still open. Otherwise, a notification is shown and the dialog
@@ -254,27 +254,27 @@ class ChangeDialog(ConfirmName):
         """
         self._state.refresh()
         lines = with_console_keys(lines, self._state.key)
-        if self.is_open and not went_well:
+        if self.is_open and not succeeded:
             self._failure_lines = lines
             self.finish(lines)
             return
-        self._notify_outcome(lines, went_well=went_well)
+        self._notify_outcome(lines, succeeded=succeeded)
         if self.is_open:
             self.action_leave()
 
     def close_for_typeahead(self) -> None:
         """Close the dialog because the user has moved on, first copying any displayed failure to a notification."""
         if self._failure_lines and self.is_open:
-            self._notify_outcome(self._failure_lines, went_well=False)
+            self._notify_outcome(self._failure_lines, succeeded=False)
         super().close_for_typeahead()
 
-    def _notify_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
+    def _notify_outcome(self, lines: tuple[Line, ...], *, succeeded: bool) -> None:
         """Show the outcome as a notification, which stays longer for a failure."""
         self.app.notify(
             "\n".join(map(plain, lines)),
             title="" if f" {safe(self._subject)}" in plain(lines[0]) else safe(self._subject),
-            severity="information" if went_well else "error",
-            timeout=LINE_S * (1 + len(lines)) if went_well else FAILURE_TIMEOUT_S,
+            severity="information" if succeeded else "error",
+            timeout=LINE_S * (1 + len(lines)) if succeeded else FAILURE_TIMEOUT_S,
             markup=False,
         )
 

@@ -60,11 +60,11 @@ class ChangeForm(FormScreen):
         the inputs.
         """
         self._operation, self._known, self._now, self._snapshot = operation, here, now, snapshot
-        self._asked_fields = form_fields(operation, here)
+        self._input_fields = form_fields(operation, here)
         self._offered = offered or {}
         hints = operation.hints(snapshot, here)
         specs = tuple(
-            spec for field in self._asked_fields for spec in _input_specs(field, self._offered, hints, now)
+            spec for field in self._input_fields for spec in _input_specs(field, self._offered, hints, now)
         )
         super().__init__(
             title,
@@ -78,7 +78,7 @@ class ChangeForm(FormScreen):
         """Validate the input and return an error message per field. An error under the empty key appears below
         all fields.
         """
-        values, errors = parse_fields(self._asked_fields, typed, self._now, self._offered)
+        values, errors = parse_fields(self._input_fields, typed, self._now, self._offered)
         if errors:
             return errors
         try:

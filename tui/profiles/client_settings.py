@@ -98,11 +98,11 @@ def _reject_inline_secret(table: ConfigTable, name: str, takes_inline_secrets: b
         )
 
 
-def _resolve_value(table: ConfigTable, name: str, may_ask: bool) -> str:
+def _resolve_value(table: ConfigTable, name: str, can_prompt: bool) -> str:
     """Return a setting as the text of a Java property, resolving secret sources, file contents and relative paths."""
     value = table.values[name]
     if isinstance(value, dict):
-        return read_secret(table, name, may_ask=may_ask).reveal()
+        return read_secret(table, name, may_ask=can_prompt).reveal()
     if not isinstance(value, str | bool | int):
         raise table.error(name, "must be a string, a number or a boolean")
     text = str(value).lower() if isinstance(value, bool) else str(value)

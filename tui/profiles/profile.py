@@ -124,9 +124,9 @@ class Profile:
         )
 
 
-def _reload_security(load_profile: Callable[[], Profile], name: str, may_ask: bool) -> Security:
+def _reload_security(load_profile: Callable[[], Profile], name: str, can_prompt: bool) -> Security:
     """Reload the profile and return the security settings of its named table. Raises ConfigError on failure."""
-    security = replace(load_profile(), may_ask=may_ask)._load_security(name)
+    security = replace(load_profile(), may_ask=can_prompt)._load_security(name)
     if security is None:
         raise ConfigError(f"the profile no longer has a {name} table")
     return security

@@ -71,7 +71,7 @@ def _read_from_file(table: ConfigTable, name: str, value: Any) -> str:
         raise table.error(name, str(error)) from None
 
 
-def _read_from_command(table: ConfigTable, name: str, value: Any, *, may_ask: bool = True) -> str:
+def _read_from_command(table: ConfigTable, name: str, value: Any, *, can_prompt: bool = True) -> str:
     """Run a command and return its output as the secret. Raises ConfigError if it fails or times out."""
     try:
         argv = shlex.split(value) if isinstance(value, str) else value
@@ -80,7 +80,7 @@ def _read_from_command(table: ConfigTable, name: str, value: Any, *, may_ask: bo
     if not argv or not isinstance(argv, list) or not all(isinstance(argument, str) for argument in argv):
         raise table.error(name, "command must be a string or a list of strings")
     # Without a terminal, a locked password manager fails instead of prompting.
-    make_error = table.error if may_ask else partial(_prompt_required_error, table)
+    make_error = table.error if can_prompt else partial(_prompt_required_error, table)
     try:
         result = subprocess.run(
             argv,
@@ -88,8 +88,8 @@ def _read_from_command(table: ConfigTable, name: str, value: Any, *, may_ask: bo
             capture_output=True,
             timeout=_COMMAND_TIMEOUT_S,
             check=False,
-            start_new_session=not may_ask,
-            env=None if may_ask else {key: text for key, text in os.environ.items() if key != "GPG_TTY"},
+            start_new_session=not can_prompt,
+            env=None if can_prompt else {key: text for key, text in os.environ.items() if key != "GPG_TTY"},
         )
     except (OSError, ValueError) as error:
         raise table.error(name, f"{argv[0]}: {getattr(error, 'strerror', None) or error}") from None
@@ -134,6 +134,6 @@ _READERS: Final[dict[str, Callable[[ConfigTable, str, Any], str]]] = {
 }
 _UNATTENDED_READERS: Final[dict[str, Callable[[ConfigTable, str, Any], str]]] = {
     **_READERS,
-    "command": partial(_read_from_command, may_ask=False),
+    "command": partial(_read_from_command, can_prompt=False),
     "prompt": _reject_prompt,
 }

@@ -72,15 +72,15 @@ def related_location(view: SelectionSource) -> Location | None:
     return Location(ScreenName.CONNECTOR, names[0]) if names else None
 
 
-def _find_connector(key: str, picture: ClusterState) -> SelectedConnector | None:
+def _find_connector(key: str, state: ClusterState) -> SelectedConnector | None:
     """Return the connector with this key as a selectable resource, or None if it is unknown."""
-    found = picture.connectors.by_name.get(key)
+    found = state.connectors.by_name.get(key)
     return None if found is None else SelectedConnector(found.name, found.connect)
 
 
-def _is_connect_configured(picture: ClusterState) -> bool:
+def _is_connect_configured(state: ClusterState) -> bool:
     """Return whether a Connect worker address was configured for this cluster state."""
-    return picture.connectors.is_configured
+    return state.connectors.is_configured
 
 
 def _read_access() -> tuple[DataAccess, ...]:

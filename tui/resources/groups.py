@@ -49,15 +49,15 @@ def _diagnosis_location(view: SelectionSource) -> Location | None:
     return view.location_for_command("why-here") if group is None else Location(ScreenName.WHY, group.name)
 
 
-def _group_resource(name: str, picture: ClusterState) -> SelectedGroup:
+def _group_resource(name: str, state: ClusterState) -> SelectedGroup:
     """Return the named group as a selectable resource, without checking that it exists."""
-    del picture
+    del state
     return SelectedGroup(name)
 
 
-def _has_group_data(picture: ClusterState) -> bool:
+def _has_group_data(state: ClusterState) -> bool:
     """Return whether the cluster state contains consumer group data."""
-    return picture.groups.revision > 0
+    return state.groups.revision > 0
 
 
 def _read_access() -> tuple[DataAccess, ...]:

@@ -45,9 +45,9 @@ class SelectedTransaction(Resource):
         return {name: value for name in names if (value := getattr(self, name)) is not None}
 
 
-def _hanging_transaction(partition: str, picture: ClusterState) -> SelectedTransaction | None:
+def _hanging_transaction(partition: str, state: ClusterState) -> SelectedTransaction | None:
     """Return the oldest hanging transaction on a partition such as `orders-0`, or None if it has none."""
-    hanging = picture.transactions.with_status(TransactionStatus.HANGING)
+    hanging = state.transactions.with_status(TransactionStatus.HANGING)
     return next((SelectedTransaction.from_scan(t) for t in hanging if t.partition_name == partition), None)
 
 

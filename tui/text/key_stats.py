@@ -90,12 +90,12 @@ def summary_lines(stats: KeyStats, width: int | None, *, remark: str = "") -> li
     return lines
 
 
-def _facts(stats: KeyStats, remark: str) -> Iterator[_Fact]:
+def _facts(stats: KeyStats, note: str) -> Iterator[_Fact]:
     """Yield the facts of a sample that has records, starting with the most important."""
     yield _Fact("Skew", _describe_skew(stats), Tone.NORMAL if stats.advice is None else Tone.WARN)
     if stats.advice is not None:
         yield _Fact("Advice", stats.advice)
-    yield _Fact("Sample", f"{describe_sample(stats)}{remark}")
+    yield _Fact("Sample", f"{describe_sample(stats)}{note}")
     if stats.is_compacted:
         yield _Fact(
             "Note",

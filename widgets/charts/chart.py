@@ -209,12 +209,12 @@ def svg_text(picture: RenderedChart, colour: Callable[[Ink], str], *, background
     )
 
 
-def _svg_text_elements(picture: RenderedChart, colour: Callable[[Ink], str]) -> Iterator[str]:
+def _svg_text_elements(chart: RenderedChart, colour: Callable[[Ink], str]) -> Iterator[str]:
     """Yield an SVG `<text>` element for each group of adjacent words in the chart.
 
     Every character is positioned explicitly, so columns line up in any font.
     """
-    for row, line in enumerate(picture.lines):
+    for row, line in enumerate(chart.lines):
         column = 0
         for text, ink in line:
             for phrase in _WORDS.finditer(text):

@@ -243,13 +243,13 @@ def _column_aligned_span(start: float, end: float, columns: int) -> tuple[float,
     return last - column * (columns - 1), last
 
 
-def _downsample(stretch: Stretch, column_s: float) -> Stretch:
+def _downsample(span: Stretch, column_s: float) -> Stretch:
     """Reduce a dense stretch of samples to the lowest and highest point in each column."""
     columns: dict[int, Stretch] = {}
-    for point in stretch:
+    for point in span:
         columns.setdefault(int(point[0] / column_s), []).append(point)
-    if len(stretch) <= 2 * len(columns):
-        return stretch
+    if len(span) <= 2 * len(columns):
+        return span
     by_value = itemgetter(1)
     return [
         point
@@ -288,6 +288,6 @@ def _letter_positions(points: Stretch, step_s: float, phase: float) -> Stretch:
     return list(by_step.values())[:-1] or points[int(phase * len(points)) :][:1]
 
 
-def _relative_to(stretch: Stretch, start: float) -> Stretch:
+def _relative_to(span: Stretch, start: float) -> Stretch:
     """Return the points with `start` subtracted from their times."""
-    return [(time - start, value) for time, value in stretch]
+    return [(time - start, value) for time, value in span]

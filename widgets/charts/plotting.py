@@ -132,17 +132,17 @@ def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None
         for symbol, points in groupby(stretch, lambda point: symbols.get(type(point[1]), live)):
             parts[symbol].append([(x, float(y)) for x, y in points])
     for symbol, stretches in parts.items():
-        _draw_stretches(plotext, stretches, _marker(plotext, symbol, number))
+        _draw_segments(plotext, stretches, _marker(plotext, symbol, number))
 
 
-def _draw_stretches(plotext: Any, stretches: Sequence[Sequence[tuple[float, float]]], marker: Any) -> None:
+def _draw_segments(plotext: Any, segments: Sequence[Sequence[tuple[float, float]]], marker: Any) -> None:
     """Draw a line through each stretch, leaving gaps between them."""
-    points = [point for stretch in stretches for point in stretch]
+    points = [point for stretch in segments for point in stretch]
     if not points:
         return
     signal = plotext.figure.signal([x for x, _ in points], [y for _, y in points], marker=marker).lines()
     stretch_start = 0
-    for stretch in stretches:
+    for stretch in segments:
         signal.line(stretch_start, False)
         stretch_start += len(stretch)
     plotext.figure.draw(signal)

@@ -82,7 +82,6 @@ class ConfirmName(Dialog[bool]):
         super().__init__()
         self.expected = expected
         self._title = title
-        self._action = action
         self._keep_open = keep_open
         self._wanted = wanted
         self._back_label = back_label
@@ -255,13 +254,13 @@ class Notice(Dialog[None]):
     ) -> None:
         super().__init__()
         self._title = title
-        self._sentence = LinesPanel((line(TextRun(sentence, tone)),), wrap=True, id="sentence")
+        self._message_panel = LinesPanel((line(TextRun(sentence, tone)),), wrap=True, id="sentence")
         self._details = LinesPanel(details, wrap=True, focusable=True, id="details")
         self._close = PushButton("Close", id="close")
 
     def compose_boxes(self) -> ComposeResult:
         buttons = Horizontal(self._close, id="buttons")
-        yield self.make_box(self._title, self._sentence, self._details, buttons)
+        yield self.make_box(self._title, self._message_panel, self._details, buttons)
 
     def on_mount(self) -> None:
         self._close.focus()

@@ -100,7 +100,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._advanced = AdvancedToggle()
         self._intro = LinesPanel(intro, wrap=True, id="intro")
         self._preview = LinesPanel(wrap=True, id="preview")
-        self._sentence = LinesPanel(wrap=True, id="sentence")
+        self._message_panel = LinesPanel(wrap=True, id="sentence")
         self._send = PushButton(f"{action} ctrl+s", id="send")
         self._cancel = PushButton("Cancel esc", id="cancel")
         self._enter_hint = Note(id="enter-hint")
@@ -133,7 +133,9 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self.set_class(any(spec.section for spec in self._specs), "sectioned")
         self._choose_spacing()
         buttons = Horizontal(self._send, self._cancel, self._enter_hint, id="buttons")
-        yield self.make_box(self._title, self._intro, self._fields, self._preview, self._sentence, buttons)
+        yield self.make_box(
+            self._title, self._intro, self._fields, self._preview, self._message_panel, buttons
+        )
 
     def _rows_with_headings(self) -> Iterator[Widget]:
         """Yield the field rows, each section's heading, and the toggle above the advanced fields."""
@@ -327,7 +329,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
 
     def _show_message(self, message: str, tone: Tone) -> None:
         """Show a message above the buttons, or clear it if `message` is empty."""
-        self._update_panel(self._sentence, (line(TextRun(message, tone)),) if message else ())
+        self._update_panel(self._message_panel, (line(TextRun(message, tone)),) if message else ())
 
     def _update_panel(self, panel: LinesPanel, lines: Sequence[Line]) -> None:
         """Show lines in a panel and refit the dialog."""

@@ -136,15 +136,15 @@ class FieldRow(Vertical):
         if spec.width is not None:
             self.field.styles.width = spec.width
         self._label = Note(line(spec.label + (" *" if spec.required else "")), id="label")
-        self._remark = LinesPanel(wrap=True, id="remark")
+        self._note = LinesPanel(wrap=True, id="remark")
 
     def compose(self) -> ComposeResult:
         parts = (self._label, Note(line(TextRun("> ", Tone.KEY))), self.field)
         if self.spec.width is None:
             yield Horizontal(*parts)
-            yield self._remark
+            yield self._note
         else:
-            yield Horizontal(*parts, self._remark)
+            yield Horizontal(*parts, self._note)
 
     def on_mount(self) -> None:
         self.show_error("")
@@ -156,17 +156,17 @@ class FieldRow(Vertical):
     def show_error(self, sentence: str) -> None:
         """Show an error below the field, or the field's normal hint if `sentence` is empty."""
         if sentence:
-            self._remark.show((line(TextRun(f"! {sentence}", Tone.BAD)),))
+            self._note.show((line(TextRun(f"! {sentence}", Tone.BAD)),))
         elif self.spec.lists_choices:
             runs = (
                 TextRun(choice, Tone.KEY if choice == self.value else Tone.MUTED)
                 for choice in self.spec.choices
             )
-            self._remark.show((tuple(part for run in runs for part in (TextRun(", ", Tone.MUTED), run))[1:],))
+            self._note.show((tuple(part for run in runs for part in (TextRun(", ", Tone.MUTED), run))[1:],))
         else:
             is_default = bool(self.spec.origin) and self.value == self.spec.value
             remark = self.spec.origin if is_default else self.spec.hint
-            self._remark.show((line(TextRun(remark, Tone.MUTED)),))
+            self._note.show((line(TextRun(remark, Tone.MUTED)),))
 
     def on_descendant_blur(self, event: events.DescendantBlur) -> None:
         """Mark the field as touched when it loses focus, so that its errors are shown."""

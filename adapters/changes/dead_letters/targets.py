@@ -101,12 +101,12 @@ class TargetTopic:
         is_by_key = key is not None and not self.has_partition(came_from) and len(self.topic.partitions) > 1
         return is_by_key and self.partitioner is None and key not in self.samples
 
-    def _predates_growth(self, key: bytes | None, came_from: int | None) -> bool:
+    def _predates_growth(self, key: bytes | None, source_partition: int | None) -> bool:
         """Return whether the key mapped to its source partition under the topic's earlier partition count."""
         name = self.partitioner or self.guess
         if not key or name is None or self.grown_from is None:
             return False
-        return partition_for_key(name, key, self.grown_from) == came_from
+        return partition_for_key(name, key, self.grown_from) == source_partition
 
 
 async def inspect_target(admin: AdminClient, topic: TopicDescription) -> TargetTopic:

@@ -157,7 +157,7 @@ class AbortTransactionOperation(Operation[AbortTransaction]):
             undo="not possible. The records stay in the log, marked as aborted.",
             receiver=f"broker {topic.partitions[change.partition].leader}, the partition's leader",
             facts=tuple(_plan_lines(change, entry.producer, transaction, held_back)),
-            warnings=tuple(_plan_warnings(change, transaction, knows_permissions=granted is not None)),
+            warnings=tuple(_plan_warnings(change, transaction, are_permissions_known=granted is not None)),
         )
 
     def parameters(self, plan: ChangePlan, change: AbortTransaction) -> Mapping[str, object]:
@@ -310,7 +310,7 @@ def _plan_lines(
 
 
 def _plan_warnings(
-    change: AbortTransaction, transaction: Transaction | None, *, knows_permissions: bool
+    change: AbortTransaction, transaction: Transaction | None, *, are_permissions_known: bool
 ) -> Iterator[str]:
     """Yield warnings about the records that are discarded, an active producer and unchecked permissions."""
     if change.topic == OFFSETS_TOPIC:
@@ -333,7 +333,7 @@ def _plan_warnings(
             f"The latest transaction of {transaction.transactional_id} was committed. If this is a part of it whose "
             "marker was lost, the producer's next commit on this partition would still deliver these records."
         )
-    if not knows_permissions:
+    if not are_permissions_known:
         yield (
             "Cannot check your permissions without Describe on Cluster. Aborting requires "
             f"{_marker_permission(change).text}."

@@ -101,9 +101,9 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
         self._free = memoryview(self._buffer)
         self._received = 0
         """The number of bytes received into the buffer."""
-        self._came_at = 0.0
+        self._frame_started_at = 0.0
         """The time at which the first of those bytes arrived."""
-        self._heard_at = 0.0
+        self._last_contact_at = 0.0
         self._unread = 0
         self._has_stray_bytes = False
         self._low_water: ReceiveLowWaterMark | None = None
@@ -127,8 +127,8 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
     def heard_at(self) -> float:
         """Return the time at which bytes were last seen, including those that wait below the low-water mark."""
         if self._low_water is not None and (unread := self._low_water.unread_bytes()) > self._unread:
-            self._heard_at, self._unread = monotonic(), unread
-        return self._heard_at
+            self._last_contact_at, self._unread = monotonic(), unread
+        return self._last_contact_at
 
     def get_buffer(self, sizehint: int) -> memoryview:
         """Return the free part of the receive buffer, growing it first if the current frame needs more."""
@@ -142,9 +142,9 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
     def buffer_updated(self, nbytes: int) -> None:
         """Account for newly received bytes, and deliver any frames that are now complete."""
         self._free.release()  # The frame's receiver may need to resize the buffer.
-        self._heard_at, self._unread = monotonic(), 0
+        self._last_contact_at, self._unread = monotonic(), 0
         if not self._received:
-            self._came_at = self._heard_at
+            self._frame_started_at = self._last_contact_at
         self._received += nbytes
         self._deliver_frames()
         if self._low_water is not None:
@@ -168,9 +168,9 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
                 needed = max(needed, end - at)
                 break
             self._on_frame(
-                ResponseFrame(buffer if end - at == len(buffer) else buffer[at:end], self._came_at)
+                ResponseFrame(buffer if end - at == len(buffer) else buffer[at:end], self._frame_started_at)
             )
-            at, self._came_at = end, monotonic()
+            at, self._frame_started_at = end, monotonic()
         if self._has_stray_bytes:
             self._reader.feed_data(bytes(buffer[at : self._received]))
             at = self._received

@@ -116,7 +116,7 @@ class LaneConnection:
         """The most recent bulk request."""
         self._callers = 0
         self._request_ended = asyncio.Event()
-        self._heard_at = -inf
+        self._last_contact_at = -inf
         """The time of the lane's last response or new connection."""
         self._last_used = 0.0
         self._idle_timer: asyncio.TimerHandle | None = None
@@ -209,8 +209,8 @@ class LaneConnection:
 
     def _extended(self, deadline: float, timeout_s: float) -> float:
         """Return a waiting caller's deadline, which moves while the node responds to earlier requests."""
-        heard_at = self._heard_at if self._connection is None else self._connection.heard_at()
-        return max(deadline, max(heard_at, self._heard_at) + timeout_s)
+        heard_at = self._last_contact_at if self._connection is None else self._connection.heard_at()
+        return max(deadline, max(heard_at, self._last_contact_at) + timeout_s)
 
     def _queue_deadline(self, deadline: float, timeout_s: float) -> float:
         """Return the time at which a caller stops waiting for its turn."""
@@ -309,10 +309,10 @@ class LaneConnection:
             continues = self._has_abandoned_request if is_current else permit is not None
             if not (has_response and is_current) and not continues:
                 self._retire(connection)
-        self._heard_at = connection.responded_at
+        self._last_contact_at = connection.responded_at
         self._node.record_response(connection.round_trip_s if self._lane in _QUICK_LANES else None)
         if self._lane in (Lane.FETCH, Lane.ADMIN):
-            connection.muted_until = self._heard_at + throttle_s(request, response)
+            connection.muted_until = self._last_contact_at + throttle_s(request, response)
         self._traffic.requests += 1
         self._traffic.bytes_sent += len(call.body) + _REQUEST_FRAME_BYTES
         self._traffic.bytes_received += len(response) + _RESPONSE_FRAME_BYTES
@@ -376,7 +376,7 @@ class LaneConnection:
         if self._lane.carries_changes:
             connection.require_changes()
         self._traffic.connections += 1
-        self._connection, self._heard_at, self._bulk_request = connection, loop.time(), None
+        self._connection, self._last_contact_at, self._bulk_request = connection, loop.time(), None
         if self._lane not in _STREAMING_LANES:
             self._supply.offered[self._lane] = connection, self._hand_over
         self._idle_timer = loop.call_later(self._idle_s, self._close_if_idle)

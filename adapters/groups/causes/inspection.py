@@ -57,7 +57,7 @@ class _PollState:
     snapshot: ClusterSnapshot
     owners: Mapping[TopicPartition, Member] = field(default_factory=dict)
     bounds: dict[TopicPartition, PartitionBounds] = field(default_factory=dict)
-    troubles: list[BrokerIssue] = field(default_factory=list)
+    issues: list[BrokerIssue] = field(default_factory=list)
     is_awaited: bool = False
 
 
@@ -101,7 +101,7 @@ class GroupInspection:
                 self.group,
                 state.now,
                 watched_s=state.now - self._began_at,
-                troubles=tuple(state.troubles),
+                troubles=tuple(state.issues),
                 is_awaited=state.is_awaited,
             )
         keys = await run_steps(self._store_report(state, report))
@@ -123,7 +123,7 @@ class GroupInspection:
             members=() if description is None else description.members,
             rosters=tuple(self._members.rosters),
             parts=tuple(parts),
-            troubles=tuple(state.troubles),
+            troubles=tuple(state.issues),
             is_awaited=state.is_awaited,
             unknown={**self._unknown, **unknown},
             is_partial=report.is_partial,
@@ -157,7 +157,7 @@ class GroupInspection:
             if issue is None:
                 raise group_not_found_error(self.group, reader.faults)
             if issue.part is not None or not self._may_be_busy(state, issue.broker, is_coordinator=True):
-                state.troubles.append(issue)
+                state.issues.append(issue)
         return found
 
     async def _load_history(self, report: GroupReport | None) -> None:
@@ -260,7 +260,7 @@ class GroupInspection:
         """Fetch the partitions' offsets from all their leaders, and record the partitions that have no leader."""
         leaders = await group_by_leader_async(state.snapshot.topics, keys)
         await asyncio.gather(*(self._query_leader(state, leader, parts) for leader, parts in leaders.items()))
-        state.troubles += leaderless_issues(state.snapshot, keys)
+        state.issues += leaderless_issues(state.snapshot, keys)
 
     async def _query_leader(self, state: _PollState, leader: int, parts: Parts) -> None:
         """Fetch the start, end and last stable offsets from one leader, and the past end offsets of new partitions."""
@@ -317,7 +317,7 @@ class GroupInspection:
                 (candidate.since for candidate in state.snapshot.brokers if candidate.id == broker), None
             )
             affected: Sequence[TopicPartition | None] = parts or [None]
-            state.troubles += [BrokerIssue(broker, str(error), since, part) for part in affected]
+            state.issues += [BrokerIssue(broker, str(error), since, part) for part in affected]
             return None
 
     def _may_be_busy(self, state: _PollState, broker: int | None, *, is_coordinator: bool) -> bool:

@@ -109,7 +109,7 @@ async def compute_history(
     first = max(since_ms, min(commits[0].at_ms for commits in past.commits.values()))
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), grace_ms)
     points = await lags.points_at(_sample_times(first, past))
-    lags.most_asked = lags.ends.asked + MAX_SEARCH_LOOKUPS
+    lags.lookup_limit = lags.ends.asked + MAX_SEARCH_LOOKUPS
     behind = await _find_lag_periods(lags, points)
     newest, doubts = await _check_newest(lags, past, points[-1])
     if past.read_at - first < grace_ms:
@@ -159,10 +159,10 @@ async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupLog) -> fl
         return None
     lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), GRACE_MS)
     await lags.points_at([past.read_at])
-    lagging, lags.most_asked = lags.lagging_at(past.read_at), MAX_SEARCH_LOOKUPS
+    lagging, lags.lookup_limit = lags.lagging_at(past.read_at), MAX_SEARCH_LOOKUPS
     first = max((past.whole_from, *(past.commits[key][0].at_ms for key in lagging)))
     after, step = past.read_at, _FIRST_STEP_MS
-    while lagging and after > first and lags.ends.asked < lags.most_asked:
+    while lagging and after > first and lags.ends.asked < lags.lookup_limit:
         before = max(first, after - step)
         if not await lags.is_behind(before, lagging):
             return (
@@ -209,7 +209,7 @@ class _LagCalculator:
         self._commits = past.commits
         self._now_ms = past.read_at
         self._next_records = next_records
-        self.most_asked = 0
+        self.lookup_limit = 0
 
     async def points_at(self, timestamps: Sequence[int]) -> tuple[LagPoint, ...]:
         """Fetch the offsets needed for these times, and return the lag at each."""
@@ -346,7 +346,7 @@ async def _find_transition(
     """Bisect between the times `before` and `after` to find when the partitions fell behind or caught up."""
     wanted = await lags.is_behind(after, lagging)
     for _ in range(steps):
-        if lags.ends.asked + len(lagging) > lags.most_asked:
+        if lags.ends.asked + len(lagging) > lags.lookup_limit:
             break
         middle = (before + after) // 2
         if await lags.is_behind(middle, lagging) == wanted:

@@ -113,7 +113,7 @@ class _Sample:
         self,
         reader: MeteredReader,
         window: WriteWindow,
-        stretches: Sequence[Stretch],
+        ranges: Sequence[Stretch],
         limits: SampleLimits,
         progress: Progress,
     ) -> None:
@@ -121,17 +121,17 @@ class _Sample:
         self.errors: dict[int, AdapterError] = {}
         self._reader = reader
         self._window = window
-        self._stretches = stretches
+        self._ranges = ranges
         self._limits = limits
         self._progress = progress
-        self._planned = self._unstarted = sum(len(stretch.offsets) for stretch in stretches)
+        self._planned = self._unstarted = sum(len(stretch.offsets) for stretch in ranges)
         self._scanned = 0
         self._stopped_by: SampleLimit | None = None
 
     async def read(self, leaders: LeaderMap, deadline: float) -> None:
         """Read the stretches until all are done or the event loop's clock reaches the deadline."""
         by_leader: defaultdict[int, list[Stretch]] = defaultdict(list)
-        for stretch in self._stretches:
+        for stretch in self._ranges:
             by_leader[leaders.leader((self._reader.topic.name, stretch.partition))].append(stretch)
         try:
             async with asyncio.timeout_at(deadline):
@@ -141,14 +141,14 @@ class _Sample:
             if not self.tally.records and not self.errors:
                 raise NoResponseError(f"no records were read within {self._limits.seconds:g} s") from None
 
-    async def _read_from_leader(self, stretches: Sequence[Stretch]) -> None:
+    async def _read_from_leader(self, ranges: Sequence[Stretch]) -> None:
         """Read one leader's stretches in order, and note the errors of the partitions that fail."""
         failed: set[int] = set()
-        for index, stretch in enumerate(stretches):
+        for index, stretch in enumerate(ranges):
             if stretch.partition in failed:
                 continue
             try:
-                await self._read_stretch(stretch)
+                await self._read_range(stretch)
             except OutOfBytesError:
                 self._stopped_by = SampleLimit.BYTES
             except OffsetOutOfRangeError as error:
@@ -156,23 +156,23 @@ class _Sample:
                 if stretch.partition not in self.tally.partitions:
                     self.errors[stretch.partition] = error
             except _LEADER_ERRORS as error:
-                self.errors |= {later.partition: error for later in stretches[index:]}
+                self.errors |= {later.partition: error for later in ranges[index:]}
                 return
             except AdapterError as error:
                 self.errors[stretch.partition] = error
                 failed.add(stretch.partition)
 
-    async def _read_stretch(self, stretch: Stretch) -> None:
+    async def _read_range(self, span: Stretch) -> None:
         """Count the records of one stretch, within its share of the bytes that are left."""
-        reader, (partition, offsets) = self._reader, stretch
+        reader, (partition, offsets) = self._reader, span
         bytes_left = self._limits.bytes - reader.bytes_read
-        reader.begin(stretch, max(MIN_FETCH_BYTES, bytes_left * len(offsets) // self._unstarted))
+        reader.begin(span, max(MIN_FETCH_BYTES, bytes_left * len(offsets) // self._unstarted))
         self._unstarted -= len(offsets)
         stream = RecordStream(reader, partition, offsets, fetch_bytes=MAX_FETCH_BYTES)
         while not stream.is_done:
             start = stream.position
             records = await stream.read(_RECORDS_PER_STEP)
-            self.tally.add(stretch, records, stream.position - start)
+            self.tally.add(span, records, stream.position - start)
             del records  # Otherwise they would stay in memory while the next ones are decoded.
             for reason in stream.damage.values():
                 self.errors.setdefault(partition, ProtocolError(reason))
@@ -182,7 +182,7 @@ class _Sample:
 
     def describe(self) -> KeyStats:
         """Return statistics that say only how much was read, and which partitions were not."""
-        window, planned = self._window, {stretch.partition for stretch in self._stretches}
+        window, planned = self._window, {stretch.partition for stretch in self._ranges}
         not_started = (
             "the log was truncated while it was being read"
             if self._stopped_by is None

@@ -81,12 +81,12 @@ def _diagnose(stats: KeyStats, skew: Skew, window: WriteWindow, tally: Tally) ->
     top = busiest.top
     if top is not None and top.count >= _MIN_REPEATS and busiest.top_share >= needed:
         share = next((key.share for key in stats.keys if key.record.key == top.record.key), 0.0)
-        if _stands_out(share, stats):
+        if _is_outlier(share, stats):
             return _hot_key(share, stats.is_compacted)
     return _diagnose_without_hot_key(stats, skew, busiest)
 
 
-def _stands_out(share: float, stats: KeyStats) -> bool:
+def _is_outlier(share: float, stats: KeyStats) -> bool:
     """Return whether a key has at least twice the mean share of the other keys. Five equal keys are few, not hot."""
     others = (1 - (stats.null_key_share or 0.0) - share) / max(1, stats.distinct_keys - 1)
     return share > 0 and share >= 2 * others

@@ -40,7 +40,7 @@ class _PartitionQueue:
     """The matched records of one partition that have not been delivered yet."""
 
     def __init__(self) -> None:
-        self.stretches: deque[_Segment] = deque()
+        self.segments: deque[_Segment] = deque()
         self.kept = 0
         self.read_to = -1
         """The lower bound on the sort time of all future records."""
@@ -49,9 +49,9 @@ class _PartitionQueue:
         """Append records to the last segment, starting a new segment if it is full."""
         size = records.size()
         times = [raw.timestamp or -1 for raw in records.raws]
-        if not self.stretches or len(self.stretches[-1].raws) >= _SEGMENT_RECORDS:
-            self.stretches.append(_Segment())
-        last = self.stretches[-1]
+        if not self.segments or len(self.segments[-1].raws) >= _SEGMENT_RECORDS:
+            self.segments.append(_Segment())
+        last = self.segments[-1]
         last.origins += [records.origin] * len(records)
         last.raws += records.raws
         last.times += accumulate(chain((max(times[0], self.read_to),), times[1:]), max)
@@ -62,13 +62,13 @@ class _PartitionQueue:
 
     def take(self, until: int) -> _Segment | None:
         """Remove and return the records of the first segment up to the time `until`, or None if there are none."""
-        first = self.stretches[0]
+        first = self.segments[0]
         count = bisect_right(first.times, until)
         if not count:
             return None
         if count == len(first.times):
             self.kept -= first.kept
-            return self.stretches.popleft()
+            return self.segments.popleft()
         size = first.kept * count // len(first.times)
         taken = _Segment(first.origins[:count], first.raws[:count], first.times[:count], size, first.longest)
         del first.origins[:count], first.raws[:count], first.times[:count]
@@ -114,7 +114,7 @@ class TimestampMerger:
 
     def __len__(self) -> int:
         return sum(
-            len(segment.raws) for waiting in self._by_partition.values() for segment in waiting.stretches
+            len(segment.raws) for waiting in self._by_partition.values() for segment in waiting.segments
         )
 
     def next(self, awaited: Iterable[int]) -> MixedRecords | None:
@@ -123,15 +123,15 @@ class TimestampMerger:
 
     def safe_until(self, awaited: Iterable[int]) -> int:
         """Return the latest timestamp up to which records can be released in order from the first segments."""
-        longer = (waiting for waiting in self._by_partition.values() if len(waiting.stretches) > 1)
-        ends = [waiting.stretches[0].times[-1] for waiting in longer]
+        longer = (waiting for waiting in self._by_partition.values() if len(waiting.segments) > 1)
+        ends = [waiting.segments[0].times[-1] for waiting in longer]
         return min(
             chain(ends, (self._queue_for(partition).read_to for partition in awaited)), default=_MAX_TIMESTAMP
         )
 
     def take(self, until: int) -> list[_Segment]:
         """Remove and return the records up to the time `until` from the first segment of each partition."""
-        non_empty = [waiting for waiting in self._by_partition.values() if waiting.stretches]
+        non_empty = [waiting for waiting in self._by_partition.values() if waiting.segments]
         return [segment for waiting in non_empty if (segment := waiting.take(until)) is not None]
 
     def refilter(self, wanted: Filter | None) -> int:
@@ -185,7 +185,7 @@ def _merge_segments(segments: list[_Segment]) -> MixedRecords:
 def _filter_queue(old: _PartitionQueue, wanted: Filter) -> _PartitionQueue:
     """Return a copy of a partition queue with only the records that match the filter."""
     filtered = _PartitionQueue()
-    for segment in old.stretches:
+    for segment in old.segments:
         for origin, raw in zip(segment.origins, segment.raws, strict=True):
             if wanted.holds(raw):
                 filtered.add(LazyRecords(*origin, [raw]))

@@ -63,13 +63,13 @@ class BufferedWriter:
         self._queues: dict[int, deque[_QueuedBatch]] = {}
         self._buffered_bytes = 0
         self._sender: asyncio.Task[None] | None = None
-        self._landed: dict[int, ProduceResult] = {}
+        self._results: dict[int, ProduceResult] = {}
         self._error: AdapterError | None = None
 
     @property
     def landed(self) -> Mapping[int, ProduceResult]:
         """Return the count and offset range of the acknowledged records, by partition."""
-        return dict(self._landed)
+        return dict(self._results)
 
     @property
     def first_unwritten(self) -> int | None:
@@ -178,8 +178,8 @@ class BufferedWriter:
         for partition, queue in [*self._queues.items()]:
             batch = queue[0].batch
             if batch.is_acknowledged:
-                landed = self._landed.get(partition, EMPTY_PRODUCE_RESULT)
-                self._landed[partition] = landed.plus(batch.base_offset, batch.records.count)
+                landed = self._results.get(partition, EMPTY_PRODUCE_RESULT)
+                self._results[partition] = landed.plus(batch.base_offset, batch.records.count)
                 self._buffered_bytes -= queue.popleft().size
                 if not queue:
                     del self._queues[partition]

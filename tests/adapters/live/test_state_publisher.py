@@ -212,10 +212,10 @@ async def test_a_listener_that_fails_ends_no_pictures(
     sink, pictures, slow = beside
 
     def fail_once(picture: ClusterState) -> None:
-        sink._on_picture = pictures.put_nowait
+        sink._on_state = pictures.put_nowait
         raise ZeroDivisionError("a bug")
 
-    sink._on_picture = fail_once
+    sink._on_state = fail_once
     sink([BrokersChanged(stamp(), [broker(3)])])
     slow.may_end.set()
     async with asyncio.timeout(PATIENCE_S):

@@ -112,6 +112,13 @@ async def test_another_cluster_is_not_followed() -> None:
     quorum.top_level_error = 104
     async with running(quorum) as made:
         await until(lambda: "belong to another cluster" in (made.fault() or ""))
+        assert made.standing.state is LogState.STALE
+        assert not made.standing.covers, "the brokers are polled instead"
+        assert not any(isinstance(event, TopicsReplaced) for event in made.told)
+
+        quorum.top_level_error = 0
+        made.source.refresh()
+        await until(lambda: any(isinstance(event, TopicsReplaced) for event in made.told))
 
 
 async def test_a_topic_deleted_while_the_log_was_given_up_is_told_to_be_gone() -> None:

@@ -25,7 +25,6 @@ from ktui.adapters.recordings.documents import (
 )
 from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, MARKER, VERSION
 from ktui.adapters.recordings.index import build_index
-from ktui.adapters.recordings.recorder import MAX_CHAPTER_S
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.writer import RecordingFile
 from tests.adapters.cluster.clusters import stamp
@@ -103,11 +102,24 @@ def test_playing_can_begin_with_any_chapter(path: Path, studio_of: Callable[...,
 
 
 @pytest.mark.thorough
-def test_a_chapter_is_as_long_as_it_is_worth(path: Path, studio_of: Callable[..., Studio]) -> None:
-    studio = studio_of(path)
-    studio.seconds(400)
-    states = [c.at for c in Recording(path).index.chapters]
-    assert all(60 <= b - a <= MAX_CHAPTER_S for a, b in pairwise(states))
+@pytest.mark.parametrize(
+    ("limits", "length_s"),
+    [
+        pytest.param({"CHAPTER_STATES": 0}, 60, id="the changes outweigh the state"),
+        pytest.param({"CHAPTER_STATES": 10**6}, 240, id="few changes to a small state"),
+        pytest.param(
+            {"CHAPTER_STATES": 10**6, "SMALL_STATE_BYTES": 0}, 900, id="few changes to a large state"
+        ),
+    ],
+)
+def test_the_length_of_a_chapter_depends_on_its_state_and_changes(
+    path, studio_of, monkeypatch, limits, length_s
+):
+    for name, value in limits.items():
+        monkeypatch.setattr(f"ktui.adapters.recordings.recorder.{name}", value)
+    studio_of(path).seconds(length_s + 10)
+    starts = [chapter.at for chapter in Recording(path).index.chapters]
+    assert [end - start for start, end in pairwise(starts)] == [pytest.approx(length_s, abs=2)]
 
 
 def test_a_killed_recorder_leaves_all_but_the_last_moment(

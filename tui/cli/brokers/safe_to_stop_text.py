@@ -33,9 +33,9 @@ def verdict_lines(judgement: StopAssessment) -> Iterator[str]:
         yield from _reason_lines(verdict)
 
 
-def _common_noun(judgement: StopAssessment) -> str:
+def _common_noun(assessment: StopAssessment) -> str:
     """Return "broker" or "controller" if all nodes have only that role, or else "node"."""
-    roles = {verdict.role for verdict in judgement.verdicts}
+    roles = {verdict.role for verdict in assessment.verdicts}
     return _NOUNS[roles.pop()] if roles in ({NodeRole.BROKER}, {NodeRole.CONTROLLER}) else "node"
 
 

@@ -62,10 +62,10 @@ class BatchedRunDialog(ChangeDialog):
             self._run.progress = progress.sentence
         super()._post_progress(progress)
 
-    def _notify_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
+    def _notify_outcome(self, lines: tuple[Line, ...], *, succeeded: bool) -> None:
         """Show the outcome, unless the dialog that cancelled the balance does."""
-        if went_well or self._run is None or not self._run.is_cancelled:
-            super()._notify_outcome(lines, went_well=went_well)
+        if succeeded or self._run is None or not self._run.is_cancelled:
+            super()._notify_outcome(lines, succeeded=succeeded)
 
 
 class BalanceDialog(BatchedRunDialog):

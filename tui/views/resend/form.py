@@ -149,7 +149,7 @@ class CompactFieldRow(FieldRow):
     def show_error(self, sentence: str) -> None:
         """Show or clear the validation error, and mark the label with `~` if the value was edited."""
         super().show_error(sentence)
-        self._remark.display = bool(sentence or self.spec.hint)
+        self._note.display = bool(sentence or self.spec.hint)
         mark = TextRun(" ~" if self.value != self.spec.value else "", Tone.ACCENT)
         self._label.show(line(self.spec.label, mark))
 
@@ -216,7 +216,9 @@ class ResendForm(FormScreen):
         buttons = Horizontal(self._send, self._cancel, keys, id="buttons")
         self._side_panel.border_title = Content("Original")
         yield self._side_panel
-        yield self.make_box(self._title, self._intro, self._fields, self._preview, self._sentence, buttons)
+        yield self.make_box(
+            self._title, self._intro, self._fields, self._preview, self._message_panel, buttons
+        )
 
     def on_mount(self) -> None:
         self.styles.layout = "horizontal"

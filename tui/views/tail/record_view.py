@@ -94,7 +94,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         self._snapshot = view
         self.record = record
         self._display_options = RecordDisplayOptions(decoder, state.times)
-        self._remark = ""
+        self._note = ""
         self._header = StatusLine(id="header")
         self._tabs = ScreenTabs()
         self._title = StatusLine(classes="title")
@@ -153,7 +153,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
 
     def _draw_record(self) -> None:
         """Draw the title and the record at the current width."""
-        remark: Line = (TextRun(safe(self._remark), Tone.WARN),) if self._remark else ()
+        remark: Line = (TextRun(safe(self._note), Tone.WARN),) if self._note else ()
         self._title.show([StatusSegment(record_title(self.record)), StatusSegment(remark, grow_right=True)])
         self._display_options = replace(self._display_options, width=max(20, self.size.width - MARGINS))
         self._panel.show(
@@ -202,12 +202,12 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
             if (record.offset > current.offset) - (record.offset < current.offset) == step
         ]
         if not matching:
-            self._remark = {
+            self._note = {
                 -1: "No earlier record in this partition.",
                 1: "No later record in this partition.",
             }.get(step, "This record no longer exists.")
         else:
-            self._remark = ""
+            self._note = ""
             self.record = matching[0]
             if step:
                 self._display_options = replace(self._display_options, most_bytes=INITIAL_VALUE_BYTES)
@@ -220,7 +220,7 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         if event.state is not WorkerState.ERROR or error is None:
             return
         if isinstance(error, AdapterError | TimeoutError):
-            self._remark = str(error) or "Timed out reading the record."
+            self._note = str(error) or "Timed out reading the record."
             self._draw_record()
         else:
             self.post_message(TaskFailed(error))
@@ -229,17 +229,17 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
         """Copy the value to the clipboard, unless it is too large."""
         text = value_to_copy(self.record, self._display_options)
         if self.record.cut or len(text) > MAX_COPY_LENGTH:
-            self._remark = "Too large to copy. Press ctrl+e to export it."
+            self._note = "Too large to copy. Press ctrl+e to export it."
         else:
             self.app.copy_to_clipboard(sanitise_for_clipboard(text))
-            self._remark = "Value copied."
+            self._note = "Value copied."
         self._draw_record()
 
     def action_schema(self) -> None:
         """Open the record's schema on the Schemas screen."""
         location = schema_location(self.record, self._decoder)
         if location is None:
-            self._remark = "This record has no schema ID."
+            self._note = "This record has no schema ID."
             self._draw_record()
         else:
             self.app.post_message(Navigate(location))
@@ -259,5 +259,5 @@ class RecordScreen(SafeModalScreen[RecordCommand | None]):
             found = await self._run.fetch_around(record)
             record = found[0] if found else record
         name = f"{record.topic}-{record.partition}-{record.offset}"
-        self._remark = await export_records([record], name, self._decoder, self._state.now())
+        self._note = await export_records([record], name, self._decoder, self._state.now())
         self._draw_record()

@@ -67,7 +67,7 @@ class _TopicCache:
     layout: MetadataLayout | None
     topics: list[bytes]
     """The topics' wire bytes, in response order."""
-    troubles: dict[bytes, TopicErrors]
+    errors: dict[bytes, TopicErrors]
 
 
 @method_aliases(doubt="invalidate", forget="clear_cache", named="decode_named", whole="decode_all")
@@ -138,7 +138,7 @@ class _ResponseDiff:
         self._index: dict[bytes, int] | None = None
         self._expected = 0
         """The index of the cached topic that probably comes next."""
-        self._troubles: dict[bytes, TopicErrors] = {}
+        self._topic_errors: dict[bytes, TopicErrors] = {}
         self._order: Final[list[bytes]] = []
         self._changed: Final[set[bytes]] = set()
 
@@ -168,12 +168,12 @@ class _ResponseDiff:
         wire.position = position
         header = read_trailer(wire, self._layout, header)
         removed = yield from self._find_removed()
-        self._troubles = self._merge_topic_errors(removed)
+        self._topic_errors = self._merge_topic_errors(removed)
         return WholeMetadata(
             header,
             self._reader.states,
             [name.decode() for name in removed],
-            *_summarize_errors(self._troubles),
+            *_summarize_errors(self._topic_errors),
             count,
         )
 
@@ -186,7 +186,7 @@ class _ResponseDiff:
 
     def new_cache(self) -> _TopicCache:
         """Return the cache for the next response. Call this after `run` has finished."""
-        return _TopicCache(self._layout, self._order, self._troubles)
+        return _TopicCache(self._layout, self._order, self._topic_errors)
 
     def _skip_unchanged(self, position: int, limit: int) -> tuple[int, int]:
         """Skip up to `limit` topics that match the cache in order, and return the new position and their count."""
@@ -280,7 +280,7 @@ class _ResponseDiff:
 
     def _merge_topic_errors(self, removed: list[bytes]) -> dict[bytes, TopicErrors]:
         """Return this response's topic errors together with the cached errors of unchanged topics."""
-        troubles = dict(self._old.troubles)
+        troubles = dict(self._old.errors)
         for name in (*self._changed, *removed) if troubles else ():
             troubles.pop(name, None)
         return troubles | self._reader.troubles

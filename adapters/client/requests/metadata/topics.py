@@ -163,9 +163,9 @@ class TopicReader:
         self._batches = {}
         self._waiting = 0
 
-    def _add_state(self, head: TopicHead, table: bytes, standing: HealthHint | None = None) -> None:
+    def _add_state(self, head: TopicHead, table: bytes, health_hint: HealthHint | None = None) -> None:
         """Append the state of a decoded topic to `states`."""
-        state = TopicState(head.name.decode(), head.id, head.is_internal, table, standing=standing)
+        state = TopicState(head.name.decode(), head.id, head.is_internal, table, standing=health_hint)
         self.states.append(state)
 
     def _read_end(self, head: TopicHead, position: int) -> int:
