@@ -7,7 +7,7 @@ from urllib.parse import quote, unquote
 
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.resource_types import KINDS
-from ktui.tui.actions.screens import BY_NAME, SCREENS
+from ktui.tui.actions.screens import BY_NAME, BY_WORD, SCREENS
 
 VARIABLE: Final = "KTUI_PAGE_PATH"
 """The environment variable through which `ktui serve` passes the initial URL path to a visitor's console."""
@@ -18,7 +18,7 @@ _DETAIL_SCREENS: Final = {BY_NAME[kind.page].under: kind.page for kind in KINDS 
 def parse_location(path: str) -> Location | None:
     """Return the location for a URL path, or None if the screen is unknown or its argument is missing or invalid."""
     word, _, name = path.strip("/").partition("/")
-    screen = BY_NAME.get(_DETAIL_SCREENS.get(word, word) if name else word or SCREENS[0].name)
+    screen = BY_WORD.get(_DETAIL_SCREENS.get(word, word) if name else word or SCREENS[0].name)
     if screen is None or not screen.help:
         return None
     if not name:

@@ -7,7 +7,7 @@ from typing import Final
 from ktui.tui.actions.resource_types import KINDS
 from ktui.tui.actions.screen import Screen
 
-__all__ = ("BY_NAME", "NUMBERED", "SCREENS", "SCREEN_COMMANDS", "Screen")
+__all__ = ("BY_NAME", "BY_WORD", "NUMBERED", "SCREENS", "SCREEN_COMMANDS", "Screen")
 
 
 def _keyboard_order(screen: Screen) -> tuple[bool, bool, str]:
@@ -18,5 +18,7 @@ def _keyboard_order(screen: Screen) -> tuple[bool, bool, str]:
 SCREENS: Final = tuple(sorted((screen for kind in KINDS for screen in kind.screens), key=_keyboard_order))
 """All screens, with the numbered ones first in keyboard order."""
 BY_NAME: Final = {screen.name: screen for screen in SCREENS}
+BY_WORD: Final = BY_NAME | {screen.word: screen for screen in SCREENS if screen.word}
+"""The screens by their names and by the words that the console shows for them."""
 NUMBERED: Final = tuple(screen for screen in SCREENS if screen.key.isdigit())
 SCREEN_COMMANDS: Final = tuple(screen.command for screen in SCREENS if screen.help)

@@ -24,7 +24,12 @@ from ktui.tui.cli.repeated_options import FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
 from ktui.tui.cli.screens import SCREENS
 
 _CONSOLE_OPTIONS: Final = (
-    click.option("--screen", type=click.Choice(SCREENS), help="Start on this screen."),
+    click.option(
+        "--screen",
+        type=click.Choice(SCREENS),
+        metavar="NAME",
+        help=f"Start on this screen: {', '.join(SCREENS)}.",
+    ),
     click.option("--topic", metavar="TOPIC", help="Start on this topic."),
     *VIEWING_OPTIONS,
     metrics_option,

@@ -10,9 +10,11 @@ from typing import Final
 
 SCREENS: Final = (
     "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "tail", "quorum", "connectors",
-    "moves", "latency", "acls", "users", "quotas", "schemas", "transactions",
+    "review", "chart", "reassignments", "moves", "safe-to-stop", "may-stop", "latency", "upgrade", "acls", "users",
+    "quotas", "schemas", "dlq", "transactions",
 )  # fmt: skip
 RECORDED: Final = (
-    "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "quorum", "connectors", "latency",
+    "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "quorum", "connectors", "chart",
+    "latency",
 )  # fmt: skip
 """The screens that a recording has data for."""

@@ -16,7 +16,7 @@ from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location
-from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.actions.screens import BY_WORD
 from ktui.tui.resources.topics import topic_location
 from ktui.tui.tty.charset import Charset
 
@@ -88,8 +88,9 @@ class ConsoleSettings:
         """Return the location that the console opens at. Raises ValueError if the screen does not exist."""
         if self.linked is not None:
             return self.linked
-        if self.first_screen not in SCREENS:
+        screen = BY_WORD.get(self.first_screen)
+        if screen is None:
             raise ValueError(f"unknown screen {self.first_screen!r}")
-        if self.first_topic is None or SCREENS[self.first_screen].choice:
-            return Location(self.first_screen, self.first_topic)
+        if self.first_topic is None or screen.choice:
+            return Location(screen.name, self.first_topic)
         return topic_location(self.first_topic)
