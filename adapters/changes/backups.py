@@ -23,12 +23,13 @@ from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
-from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError
+from ktui.adapters.common.formats import counted
 
 
 async def back_up_by_name(
@@ -68,7 +69,7 @@ async def back_up_first(context: ApplyContext, changes: Sequence[DeleteTopic]) -
         note
         for _, backup in backups
         for note in (
-            f"Backed up {format_count(backup.record_count, 'record')} to {backup.path}",
+            f"Backed up {counted(backup.record_count, 'record')} to {backup.path}",
             *backup_warnings(backup.header, backup.trailer),
         )
     )

@@ -31,13 +31,13 @@ from ktui.adapters.changes.restores.target import (
     require_inactive_group,
     unusable_reason,
 )
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topic_spec import CreateTopic
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import AuthorizationError, RequestError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.sizes import format_size
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 
@@ -78,7 +78,7 @@ class RestorePlanner:
         )
         return PlanDraft(
             replace(change, target=target),
-            request=f"{', '.join(requests)}: {change.topic}, {format_count(backup.record_count, 'record')}",
+            request=f"{', '.join(requests)}: {change.topic}, {counted(backup.record_count, 'record')}",
             undo="Delete the topic." if topic is None else "Delete the topic's records.",
             facts=(*self._backup_facts(), *self._target_facts(target), *self._group_facts()),
             warnings=tuple(self._warnings),
@@ -185,7 +185,7 @@ class RestorePlanner:
         cluster = "this cluster" if is_local else f"cluster {header.cluster_id or '(no ID)'}"
         yield f"Backup    {header.topic} on {cluster}, {format_timestamp_ms(header.created_ms // 1000 * 1000, UTC)}"
         size, partitions = format_size(sum(backup.stats.partition_bytes)), len(header.partitions)
-        yield f"Records   {backup.record_count:,} in {format_count(partitions, 'partition')}, {size}, verified"
+        yield f"Records   {backup.record_count:,} in {counted(partitions, 'partition')}, {size}, verified"
 
     def _target_facts(self, target: RestoreTarget) -> Iterator[str]:
         if target.create is None:
@@ -200,7 +200,7 @@ class RestorePlanner:
     def _group_facts(self) -> Iterator[str]:
         selected, groups = self._change.selected_groups, self._header.groups
         for name in selected:
-            yield f"Group     {name}, {format_count(len(groups[name]), 'partition')}"
+            yield f"Group     {name}, {counted(len(groups[name]), 'partition')}"
         if skipped := [name for name in groups if name not in selected]:
             names = ", ".join(skipped[:_MAX_NAMED_GROUPS]) + (", …" if skipped[_MAX_NAMED_GROUPS:] else "")
-            yield f"Skipped   {format_count(len(skipped), 'group')}: {names} (see --group and --all-groups)"
+            yield f"Skipped   {counted(len(skipped), 'group')}: {names} (see --group and --all-groups)"

@@ -29,12 +29,13 @@ from ktui.adapters.changes.restores.target import (
     unusable_reason,
 )
 from ktui.adapters.changes.shell import format_ktui_command
-from ktui.adapters.changes.topic_checks import format_count, require_topic
+from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, GuardError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 
 
@@ -90,7 +91,7 @@ class RestoreRun:
 
     async def _fill(self, state: TopicState) -> ChangeEvidence:
         """Write the records and, only if all were acknowledged, finish the topic and its groups."""
-        context, total = self._context, format_count(self._backup.record_count, "record")
+        context, total = self._context, counted(self._backup.record_count, "record")
         upload = Upload(self._backup, state.topic, state.configs, [offsets.end for offsets in state.ranges])
         retry_s = FAILOVER_TIMEOUTS * context.timeout_s
         producer = Producer(context.admin.client, timeout_s=context.timeout_s, retry_s=retry_s)
@@ -111,7 +112,7 @@ class RestoreRun:
         notes = await self._offset_notes(state, upload)
         failures = await self._restore_append_time() if self._target.uses_append_time else []
         restored, group_failures = await self._restore_groups(upload)
-        groups = f", and the offsets of {format_count(restored, 'group')}" if restored else ""
+        groups = f", and the offsets of {counted(restored, 'group')}" if restored else ""
         return acknowledged_evidence(
             f"Restored {total} to {self._name}{groups}.",
             is_whole=not failures and not group_failures,
@@ -128,12 +129,12 @@ class RestoreRun:
         notes, start = [], sum(offsets.end for offsets in before.ranges)
         if (foreign := sum(offsets.end for offsets in after) - start - upload.written) > 0:
             notes.append(
-                f"Another producer wrote up to {format_count(foreign, 'record')} to {self._name} during the "
+                f"Another producer wrote up to {counted(foreign, 'record')} to {self._name} during the "
                 "restore. Restored groups may skip those, but skip no restored record"
                 + ("." if upload.is_exact else ", and may read some again.")
             )
         if (deleted := sum(offsets.first for offsets in after) - start) > 0:
-            notes.append(f"Kafka has already deleted the oldest {format_count(deleted, 'record')}.")
+            notes.append(f"Kafka has already deleted the oldest {counted(deleted, 'record')}.")
         return notes
 
     async def _restore_append_time(self) -> list[str]:

@@ -9,8 +9,8 @@ from ktui.adapters.backups.file_format import to_bytes, to_headers
 from ktui.adapters.backups.retention import cleanup_policies, config_limit, retention_limit
 from ktui.adapters.backups.verification import VerifiedBackup
 from ktui.adapters.changes.restores.request import CREATE_TIME, LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.configs import humanize_config_value
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.sizes import format_size
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import batch_size, fits_compressed
@@ -63,7 +63,7 @@ def _check_retention_time(
         text = f"With {setting}, Kafka could at once delete records that had not expired at the time of the backup."
         yield Finding(text, "retention.ms=-1")
     else:
-        records = format_count(stats.expired, "record")
+        records = counted(stats.expired, "record")
         text = f"With {setting}, Kafka may at once delete {records} that had expired before the backup."
         yield Finding(text, "retention.ms=-1", is_blocking=False)
 
@@ -102,7 +102,7 @@ def _check_compaction(
     if "compact" not in cleanup_policies(configs):
         return
     if backup.stats.null_keys:
-        records = format_count(backup.stats.null_keys, "record")
+        records = counted(backup.stats.null_keys, "record")
         yield Finding(f"A compacted topic would reject {records} without a key.", "cleanup.policy=delete")
     elif "compact" not in cleanup_policies(backup.header.effective_configs):
         text = "The target is compacted, so Kafka would keep only the latest record of each key."

@@ -16,11 +16,11 @@ from ktui.adapters.changes.groups.coordinators import (
 )
 from ktui.adapters.changes.restores.checks import Finding, check_target
 from ktui.adapters.changes.restores.request import RestoreTopic
-from ktui.adapters.changes.topic_checks import format_count
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.common.formats import counted
 
 
 class TopicState(NamedTuple):
@@ -50,7 +50,7 @@ def unusable_reason(state: TopicState, partitions: int) -> str | None:
     if any(offsets.first < offsets.end for offsets in state.ranges):
         return f"Topic {name} already exists and is not empty. {remedy}"
     if len(state.ranges) != partitions:
-        count = format_count(len(state.ranges), "partition")
+        count = counted(len(state.ranges), "partition")
         return f"Topic {name} already exists with {count}, but the backup has {partitions:,}. {remedy}"
     return None
 
