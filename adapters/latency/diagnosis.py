@@ -29,6 +29,7 @@ the broker does not time, so a mean understates stalls.
 
 def diagnose(measured: Sequence[BrokerLatency], topics: TopicMap) -> dict[int, BrokerLatency]:
     """Add a verdict and its causes to each broker's measurements."""
+    measured = [*map(_without_frozen_idle, measured)]
     verdicts = {
         each.broker: _judge(each, [peer for peer in measured if peer is not each]) for each in measured
     }
@@ -46,6 +47,16 @@ def unchecked_causes(activity: Activity) -> list[Cause]:
         Cause.THROTTLED: activity.throttle_ms,
     }
     return [cause for cause, value in evidence.items() if value is None]
+
+
+def _without_frozen_idle(latency: BrokerLatency) -> BrokerLatency:
+    """Drop an idle time that did not grow at all although the broker responds: the endpoint served a cached scrape."""
+    response, activity = latency.response, latency.activity
+    if activity is None or activity.handler_idle != 0 or activity.produce_requests:
+        return latency
+    if response is None or latency.response_error or response.delay_ms >= SLOW_MS:
+        return latency
+    return replace(latency, activity=replace(activity, handler_idle=None))
 
 
 def _judge(latency: BrokerLatency, peers: Sequence[BrokerLatency]) -> BrokerLatency:

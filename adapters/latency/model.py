@@ -112,6 +112,8 @@ class LatencySnapshot:
 
     brokers: Mapping[int, BrokerLatency] = field(default_factory=dict)
     slow_brokers: tuple[SlowBroker, ...] = ()
+    last_causes: Mapping[int, Cause] = field(default_factory=dict)
+    """The cause of each broker's latest warning, even if it has ended."""
 
     def is_like(self, other: LatencySnapshot) -> bool:
         """Return whether the verdicts, metrics and whole milliseconds are the same in both snapshots."""
@@ -126,8 +128,11 @@ class LatencySnapshot:
     def has_recovered(self, broker: int) -> bool:
         """Return whether there is evidence that a broker is no longer slow."""
         latency = self.brokers.get(broker)
-        if latency is None or (latency.metrics_wait_s is not None and latency.activity is None):
+        if latency is None:
             return False
+        if latency.metrics_wait_s is not None and latency.activity is None:
+            # Response times show that a stall has ended. Every other cause needs the metrics.
+            return latency.is_slow is False and self.last_causes.get(broker) is Cause.STALLS
         return latency.is_slow is False or latency.doubt is Doubt.STEADILY_HIGH
 
 

@@ -13,11 +13,12 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
 from ktui.adapters.latency.activity import ActivityLog
 from ktui.adapters.latency.diagnosis import diagnose
-from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
+from ktui.adapters.latency.model import BrokerLatency, Cause, LatencySnapshot
 from ktui.adapters.latency.probe import probe
 from ktui.adapters.latency.problems import SlowBrokerTracker
 from ktui.adapters.latency.responses import ResponseLog
 from ktui.adapters.polling.poller import PollState
+from ktui.adapters.rates.sleep import SleepDetector
 
 if TYPE_CHECKING:
     from ktui.adapters.rates.exact import BrokerCounters
@@ -50,6 +51,8 @@ class LatencyPoller:
         self._activity: defaultdict[int, ActivityLog] = defaultdict(ActivityLog)
         self._probing: set[int] = set()
         self._tracker = SlowBrokerTracker()
+        self._last_causes: dict[int, Cause] = {}
+        self._sleep = SleepDetector()
         if metrics is not None:
             metrics.on_reading = self._add_reading
 
@@ -70,13 +73,19 @@ class LatencyPoller:
 
     def assess(self) -> LatencySnapshot:
         """Diagnose the brokers from the measurements so far."""
+        if self._sleep.has_slept():
+            # The brokers' counters grew while the monotonic clock stood still, and the network may be another one.
+            self._activity.clear()
+            self._responses.clear()
         snapshot, clock = self._snapshot(), time.monotonic()
         for gone in self._responses.keys() - map(_identity, snapshot.brokers):
             del self._responses[gone]
         verdicts = diagnose(
             [self._measurements(broker, clock) for broker in snapshot.brokers], snapshot.topics
         )
-        return LatencySnapshot(verdicts, self._tracker.update(verdicts, clock, time.time()))
+        slow_brokers = self._tracker.update(verdicts, clock, time.time())
+        self._last_causes = self._last_causes | {slow.broker: slow.cause for slow in slow_brokers}
+        return LatencySnapshot(verdicts, slow_brokers, self._last_causes)
 
     def awaits_metrics(self, latency: BrokerLatency) -> bool:
         """Return whether a broker's activity is still to come. A process that responds to nothing is not awaited."""

@@ -30,6 +30,8 @@ CASES = {
     "too few writes": ((activity(), activity(local=500, produce_requests=2)), [False, False]),
     "all disks slow": ((activity(local=200),) * 3, [None] * 3),
     "trailing gauge": ((FAST, activity(network_idle=0.0)), [False, False]),
+    "cached scrape": ((FAST, activity(handler_idle=0.0, produce_requests=0)), [False, False]),
+    "stuck handlers": ((FAST, ((), activity(handler_idle=0.0, produce_requests=0))), [False, True]),
     "quota": ((FAST, activity(throttle_ms=900)), [False, False]),
     "shared follower": ((WAITING, activity(), WAITING), [False, True, False]),
     "follower without metrics": ((WAITING, FAST, WAITING), [False, None, False]),
