@@ -82,6 +82,7 @@ class ConfirmName(Dialog[bool]):
         super().__init__()
         self.expected = expected
         self._title = title
+        self._action = action
         self._keep_open = keep_open
         self._wanted = wanted
         self._back_label = back_label

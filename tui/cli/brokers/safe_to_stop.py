@@ -23,7 +23,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.formats import ids
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
-from ktui.adapters.restarts.judge import with_blocks
+from ktui.adapters.restarts.judge import node_ids, with_blocks
 from ktui.adapters.restarts.model import MissingEvidence, StopAnswer, StopAssessment
 from ktui.adapters.restarts.preconditions import unverified_blocks
 from ktui.adapters.restarts.probes import StopProbes
@@ -139,7 +139,7 @@ async def _poll_until_safe(
             return with_blocks(judgement, unverified_blocks(MissingEvidence.METADATA))
 
 
-def _require_nodes_exist(snapshot: ClusterSnapshot, node_ids: Sequence[int]) -> None:
+def _require_nodes_exist(snapshot: ClusterSnapshot, nodes: Sequence[int]) -> None:
     """Raise ConfigError if a node ID is unknown.
 
     The check is skipped while the controllers elect a leader, because any ID could belong to a controller.
@@ -147,7 +147,7 @@ def _require_nodes_exist(snapshot: ClusterSnapshot, node_ids: Sequence[int]) -> 
     if snapshot.quorum is None and snapshot.mode in (Mode.KRAFT, Mode.MIGRATING):
         return
     known = node_ids(snapshot)
-    if unknown := [node for node in node_ids if node not in known]:
+    if unknown := [node for node in nodes if node not in known]:
         raise ConfigError(
             f"broker or controller {unknown[0]} does not exist. Known node IDs: {ids(sorted(known))}"
         )
