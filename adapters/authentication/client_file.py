@@ -10,14 +10,15 @@ from ktui.adapters.authentication.client_properties import kafka_opts_login
 from ktui.adapters.authentication.config_providers import PLACEHOLDER, PROVIDERS, USUAL_ALIASES
 from ktui.adapters.authentication.file_formats import misread_reason
 from ktui.adapters.authentication.jaas_file import kafka_opts_jaas_file
-from ktui.adapters.authentication.property_aliases import with_java_names
+from ktui.adapters.authentication.property_aliases import FILE_PROPERTIES, with_java_names
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.java_properties import parse_properties
+from ktui.adapters.common.java_properties import normalize_key, parse_properties
 from ktui.adapters.common.text_files import read_text
 
 _ADDRESS_KEYS: Final = ("bootstrap.servers", "metadata.broker.list", "bootstrap-servers")
+_DESCRIPTOR_PATHS: Final = ("/dev/fd/", "/dev/stdin", "/proc/")
 _MAX_FILE_BYTES: Final = 1 << 20
 
 
@@ -32,7 +33,12 @@ class ClientFile:
             )
         text = read_text(path, largest=_MAX_FILE_BYTES, otherwise="latin-1")
         self._path = path
-        self._entries = with_java_names(parse_properties(text, path), path)
+        # Rename the key and certificate settings here, so that their files, which may be pipes, are not read.
+        entries = {
+            FILE_PROPERTIES.get(normalize_key(key), key): entry
+            for key, entry in parse_properties(text, path).items()
+        }
+        self._entries = with_java_names(entries, path)
         self._properties = PropertyValues(self._entries, path)
         self._misread = misread_reason(text, self._entries)
 
@@ -63,6 +69,7 @@ class ClientFile:
 def _is_read_once(path: Path) -> bool:
     """Return whether a second read would block, as on a named pipe or a terminal. `<(…)` does not block."""
     try:
-        return path.is_char_device() or (path.is_fifo() and path.parts[1:2] not in (("dev",), ("proc",)))
-    except OSError:
+        path = path.expanduser()
+        return path.is_char_device() or (path.is_fifo() and not str(path).startswith(_DESCRIPTOR_PATHS))
+    except (OSError, RuntimeError):
         return False

@@ -123,7 +123,8 @@ def kafka_opts_login(properties: PropertyValues) -> LoginModule | None:
         module = read_login_module(path, ["KafkaClient"], expected)
     except ConfigError as error:
         raise ConfigError(f"KAFKA_OPTS: {error}") from None
-    if module is None:
+    can_use_ticket = expected == _MODULES[Mechanism.GSSAPI] and properties.text(_SERVICE)
+    if module is None and not can_use_ticket:
         raise properties.error(_JAAS, f"not set, and {path} (KAFKA_OPTS) has no KafkaClient section")
     return module
 

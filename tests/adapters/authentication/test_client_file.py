@@ -104,3 +104,19 @@ def test_a_named_pipe_is_left_for_the_connection() -> None:
     os.mkfifo("pipe")
     with pytest.raises(ConfigError, match="only once"):
         ClientFile("pipe")
+
+
+def test_key_files_are_left_for_the_connection() -> None:
+    file = ClientFile(written("ssl.key.location=missing"))
+    assert "no security.protocol" in next(file.notes())
+
+
+def test_only_anonymous_pipes_are_read_twice(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Path, "is_fifo", lambda path: True)
+    with pytest.raises(ConfigError, match="only once"):
+        ClientFile("/dev/shm/ktui-no-such-pipe")
+
+
+def test_a_kerberos_ticket_needs_no_client_section() -> None:
+    Path("my jaas").write_text(JAAS.replace("KafkaClient", "Client"))
+    assert read_security(written(SASL + "sasl.mechanisms=GSSAPI")).login == KerberosLogin("kafka")
