@@ -37,6 +37,7 @@ from ktui.tui.connect.pasted import (
     ConsentRequiredError,
     existing_file,
     is_plain_address,
+    looks_like_server_config,
     parse_connection_text,
 )
 from ktui.tui.profiles.writing import add_profile
@@ -47,6 +48,9 @@ from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.text.cells import TextRun, Tone, line
 
 DETECTION_TIMEOUT_S: Final = 5.0
+_SERVER_CONFIG_WARNING: Final = (
+    "These look like a broker's own settings. To use them read-only, run ktui --server-config FILE."
+)
 _TLS_FAILURE_FIELDS: Final = (
     ("has expired", None),
     ("not yet valid", None),
@@ -124,6 +128,9 @@ class ConnectForm(FormScreen):
             self._request_consent(request)
         except ConfigError as error:
             self.notify(safe(str(error)), severity="error", markup=False)
+            return True
+        if looks_like_server_config(text):
+            self.notify(_SERVER_CONFIG_WARNING, severity="warning")
         return True
 
     def _request_consent(self, request: ConsentRequiredError) -> None:

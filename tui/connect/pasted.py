@@ -84,6 +84,12 @@ def existing_file(text: str) -> Path | None:
         return None
 
 
+def looks_like_server_config(text: str) -> bool:
+    """Return whether the text has the settings of a broker's server.properties."""
+    names = {setting["name"].lower() for setting in map(_SETTING.match, text.splitlines()) if setting}
+    return is_server_config(names) and "bootstrap.servers" not in names
+
+
 def parse_connection_text(text: str) -> Mapping[str, str]:
     """Extract form values, by field key, from an address, a file path, settings or a command line.
 
@@ -91,15 +97,19 @@ def parse_connection_text(text: str) -> Mapping[str, str]:
     Raises ConsentRequiredError instead of resolving a config provider.
     """
     if (file := existing_file(text)) is not None:
-        values = _parse_settings(read_text(file, largest=MAX_FILE_BYTES, otherwise="latin-1"))
+        content = read_text(file, largest=MAX_FILE_BYTES, otherwise="latin-1")
+        values = _parse_settings(content)
         if "address" not in values:
-            raise ConfigError(f"address: {file} has no bootstrap.servers. Use ktui -b HOST:PORT -c {file}")
+            options = "--server-config" if looks_like_server_config(content) else "-b HOST:PORT -c"
+            raise ConfigError(f"address: {file} has no bootstrap.servers. Use ktui {options} {file}")
         return values
     if (option := _OPTION.search(text)) is not None:
         return {"address": _normalize_addresses(option["value"])}
     values = _parse_settings(text)
     if values:
         return values
+    if looks_like_server_config(text):
+        raise ConfigError("the pasted text has no bootstrap.servers. Use ktui --server-config FILE")
     address = _normalize_addresses(text)
     if "=" in address or any(map(_SETTING.match, text.splitlines())):
         # The text may contain a password, which the address field would show.
@@ -131,16 +141,24 @@ def _parse_settings(text: str) -> dict[str, str]:
             is_list = not lists[-1]
         elif (security_match := _SECURITY_SETTING.search(name.lower())) is not None:
             client[security_match["name"]] = _strip_quotes(value)
-    if is_server_config(settings) and "bootstrap.servers" not in settings:
-        raise ConfigError("address: this is a broker's own configuration. Use ktui --server-config FILE")
     clusters = list({frozenset(brokers): ",".join(brokers) for brokers in lists if brokers}.values())
     if len(clusters) > 1:  # If the lists were merged, one cluster would get the other's password.
         raise ConfigError(
             f"address: found two clusters, {clusters[0]} and {clusters[1]}. Paste only one cluster's settings"
         )
     if client.keys().isdisjoint(("sasl.jaas.config", "sasl.username")):
-        client |= tool_credentials(text)
+        client = _with_tool_credentials(client, text)
     return _form_values(clusters[0] if clusters else "", client, _pasted_providers(settings, client))
+
+
+def _with_tool_credentials(client: dict[str, str], text: str) -> dict[str, str]:
+    """Add another tool's credentials if they are valid. The address is useful without them."""
+    merged = client | tool_credentials(text)
+    try:
+        dict(_security_fields(merged))
+    except ConfigError:
+        return client
+    return merged
 
 
 def _pasted_providers(settings: Mapping[str, str], client: Mapping[str, str]) -> ConfigProviders:
@@ -159,7 +177,11 @@ def _form_values(address: str, client: Mapping[str, str], providers: ConfigProvi
         resolved = {name: providers.resolve(value) for name, value in client.items()}
         return ({"address": address} if address else {}) | dict(_security_fields(resolved))
 
-    if sources := [f"{source} (for {name})" for name in client for source in providers.sources(client[name])]:
+    try:
+        sources = [f"{source} (for {name})" for name in client for source in providers.sources(client[name])]
+    except ConfigError:  # An unsupported provider: read nothing, and let the user replace the placeholders.
+        return _form_values(address, client, ConfigProviders({}))
+    if sources:
         raise ConsentRequiredError(address, sources, resolve)
     return resolve()
 

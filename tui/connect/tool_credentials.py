@@ -8,7 +8,9 @@ from typing import Final
 
 _NAME: Final = r"(?P<name>username|user|password|mechanism|jaas_config)"
 _VALUE: Final = r"""(?:"(?P<double>(?:[^"\\]|\\.)*)"|'(?P<single>(?:[^']|'')*)'|(?P<bare>(?:(?!\s#).)*))"""
-_VARIABLE: Final = re.compile(rf"[\s-]*+(?:export\s+)?\w*SASL_{_NAME}\s*[=:]\s*{_VALUE}", re.IGNORECASE)
+_PREFIX: Final = r"(?!\w*(?:ZOOKEEPER|ZK)_)(?:(?=\w*(?:KAFKA|REDPANDA|RPK))\w*|CONNECT_)?"
+"""The start of a variable that is meant for Kafka. Mail servers, LDAP and ZooKeeper use SASL too."""
+_VARIABLE: Final = re.compile(rf"[\s-]*+(?:export\s+)?{_PREFIX}SASL_{_NAME}\s*[=:]\s*{_VALUE}", re.IGNORECASE)
 _MEMBER: Final = re.compile(rf"\s*{_NAME}:\s+{_VALUE}", re.IGNORECASE)
 _PROPERTIES: Final = {"user": "username", "jaas_config": "jaas.config"}
 _KAFKACTL_MECHANISMS: Final = {
@@ -17,11 +19,13 @@ _KAFKACTL_MECHANISMS: Final = {
 
 
 def tool_credentials(text: str) -> dict[str, str]:
-    """Return the credentials in the text as `sasl.*` properties, or nothing unless they are complete."""
-    found = {}
+    """Return the credentials in the text as `sasl.*` properties, or nothing unless complete and unambiguous."""
+    found: dict[str, str] = {}
     for match in _credential_lines(text):
         name = match["name"].lower()
-        found[f"sasl.{_PROPERTIES.get(name, name)}"] = _unquoted(match)
+        value = _unquoted(match)
+        if found.setdefault(f"sasl.{_PROPERTIES.get(name, name)}", value) != value:
+            return {}
     if mechanism := _KAFKACTL_MECHANISMS.get(found.get("sasl.mechanism", "").lower()):
         found["sasl.mechanism"] = mechanism
     has_password = found.get("sasl.username") and found.get("sasl.password")

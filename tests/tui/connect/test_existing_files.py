@@ -28,9 +28,35 @@ def test_other_tools_files_fill_the_form(name: str, address: str) -> None:
     assert found == {"address": address, "user": "admin", "password": PASSWORD, "mechanism": "PLAIN"}
 
 
-def test_a_brokers_credentials_never_enter_the_form() -> None:
+@pytest.mark.parametrize(
+    "other",
+    [
+        "log.dir=/var/log/app",
+        "KAFKA_SASL_USER=u\nKAFKA_SASL_PASSWORD=p\nKAFKA_SASL_MECHANISM=${MECHANISM}",
+        "SMTP_SASL_USER=mail\nSMTP_SASL_PASSWORD=p",
+        "KAFKA_ZOOKEEPER_SASL_USER=zk\nKAFKA_ZOOKEEPER_SASL_PASSWORD=p",
+        "kafka:\n sasl:\n  user: a\n  password: b\nldap:\n sasl:\n  user: c\n  password: d",
+        "config.providers=vault\nssl.key.location=${vault:kafka:key}",
+    ],
+)
+def test_foreign_or_unusable_settings_leave_only_the_address(other: str, address: str) -> None:
+    assert parse_connection_text(f"KAFKA_BROKERS={address}\n{other}") == {"address": address}
+
+
+@pytest.mark.parametrize("text", ["server.properties", "broker.id=1\nlog.dirs=/data"])
+def test_a_brokers_file_without_an_address_suggests_the_option(text: str) -> None:
     with pytest.raises(ConfigError, match="--server-config"):
-        parse_connection_text(Path("server.properties").read_text())
+        parse_connection_text(text)
+
+
+async def test_a_pasted_broker_config_fills_the_form_with_a_warning(tmp_path: Path) -> None:
+    app = made(tmp_path)
+    async with app.run_test(size=(80, 24), notifications=True) as pilot:
+        await pilot.press("enter")
+        await wait_for(app, pilot, "Address *")
+        app.post_message(Paste((tmp_path / "server.properties").read_text()))
+        await wait_for(app, pilot, "--server-config")
+        await wait_for(app, pilot, "admin")
 
 
 @pytest.mark.parametrize("name", ["provider-env.properties", "placeholder.properties"])
