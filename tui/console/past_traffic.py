@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.latency.model import NOT_MEASURED
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.past.model import PastTraffic
@@ -34,6 +35,7 @@ class PastTrafficSource:
         self._backfill: PastTraffic | None = None
         self._cluster_id: str | None = None
         self._live = self._joined = EMPTY_RATES
+        self._latency = NOT_MEASURED
 
     def read(
         self, query: Callable[[], TrafficQuery], live: RatesSnapshot, report: Report
@@ -43,7 +45,7 @@ class PastTrafficSource:
         async def run(cluster: LiveCluster) -> PastTraffic:
             from ktui.adapters.rates.past.history import TrafficHistory
 
-            self._history = self._history or TrafficHistory(cluster.pool)
+            self._history = self._history or TrafficHistory(cluster.pool, is_diagnosed_slow=self._is_slow)
             wanted = query()
             active = {topic.name for topic in wanted.topics if live.per_s(topic.name)}
             report(result := await self._history.read(replace(wanted, active_topics=active), report))
@@ -53,7 +55,7 @@ class PastTrafficSource:
 
     def backfill_if_due(self, state: ClusterState, now_ms: int) -> None:
         """Start the backfill of a small cluster once the first rates are on screen, so that it delays nothing."""
-        snapshot = state.snapshot
+        snapshot, self._latency = state.snapshot, state.latency
         if not self._is_backfill_due or state.rates.with_lower_bounds.per_s(CLUSTER) is None:
             return
         self._is_backfill_due, self._cluster_id = False, snapshot.cluster_id
@@ -74,6 +76,11 @@ class PastTrafficSource:
             if self._backfill is not None and state.snapshot.cluster_id == self._cluster_id:
                 self._joined = replace(state.rates, past=self._backfill)
         return self._joined
+
+    def _is_slow(self, broker: int) -> bool:
+        """Return the latest verdict on a broker. The first one usually arrives after the backfill has started."""
+        measured = self._latency.brokers.get(broker)
+        return measured is not None and measured.is_slow is True
 
     def _store(self, past: PastTraffic) -> None:
         """Keep the series that had traffic. A flat line would only make an idle screen redraw."""

@@ -89,10 +89,10 @@ class ConsoleState:
     def take(self, picture: ClusterState) -> bool:
         """Store a new cluster state, and return whether it is displayed, which it is unless the screen is paused."""
         self._newest = picture
+        self.past_traffic.backfill_if_due(picture, self.clock_ms())
         if self.is_paused:
             return False
         self._shown = picture
-        self.past_traffic.backfill_if_due(picture, self.clock_ms())
         return True
 
     @property

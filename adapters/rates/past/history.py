@@ -72,9 +72,15 @@ class TrafficQuery:
 class TrafficHistory:
     """The source of past traffic for one console or command. It runs one query at a time."""
 
-    def __init__(self, pool: BrokerPool, timeout_s: float = 10.0) -> None:
+    def __init__(
+        self,
+        pool: BrokerPool,
+        timeout_s: float = 10.0,
+        is_diagnosed_slow: Callable[[int], bool] = lambda _: False,
+    ) -> None:
         self.lookups = 0
         """The number of lookups so far. A lookup is one partition at one timestamp."""
+        self._is_diagnosed_slow = is_diagnosed_slow
         self._automatic_left = AUTOMATIC_LOOKUPS
         self._pool = pool
         self._timeout_s = timeout_s
@@ -157,7 +163,9 @@ class TrafficHistory:
                 shares[leader][key] = search
         workers = []
         for leader, share in shares.items():
-            broker = self._brokers.setdefault(leader, PacedBroker(self._pool, leader, self._timeout_s))
+            broker = self._brokers.setdefault(
+                leader, PacedBroker(self._pool, leader, self._timeout_s, self._is_diagnosed_slow)
+            )
             allowance = self._automatic_left * len(share) // len(searches) if query.is_automatic else None
             workers.append(LeaderSearch(broker, share, self._cache, allowance))
         try:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from math import inf
 from typing import Final
 
@@ -29,19 +29,30 @@ _SLOW_FOR_S: Final = 30.0
 class PacedBroker:
     """The only sender of a history's requests to one broker."""
 
-    def __init__(self, pool: BrokerPool, broker: int, timeout_s: float) -> None:
+    def __init__(
+        self,
+        pool: BrokerPool,
+        broker: int,
+        timeout_s: float,
+        is_diagnosed_slow: Callable[[int], bool] = lambda _: False,
+    ) -> None:
         self.id = broker
         self.batch_size = _FIRST_BATCH
         """The number of partitions that the next search by timestamp may have."""
         self._pool = pool
         self._timeout_s = timeout_s
+        self._is_diagnosed_slow = is_diagnosed_slow
         self._request: asyncio.Task[OffsetSearch | AdapterError] | None = None
         self._paused_until = self._slow_until = -inf
 
     @property
     def is_slow(self) -> bool:
-        """Whether a recent response was slow, or any of the pool's requests to the broker are timing out."""
-        return time.monotonic() < self._slow_until or self._pool.silence_s(self.id) > 0
+        """Whether a recent response was slow, the pool's requests are timing out, or the latency probes say so."""
+        return (
+            time.monotonic() < self._slow_until
+            or self._pool.silence_s(self.id) > 0
+            or self._is_diagnosed_slow(self.id)
+        )
 
     async def search(self, partitions: Sequence[TopicPartition], at: int) -> OffsetSearch:
         """Look up a timestamp or an `OffsetSpec`, after any pause. Raises AdapterError."""

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any, Final
 
 import pytest
 
+from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.past_rate import PastRate
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -81,6 +83,20 @@ async def test_the_backfill_is_drawn_but_never_enters_the_cluster_state() -> Non
         assert state.rates.history("orders", 300) == LIVE.history("orders", 300)
         assert state.picture.rates.past is None
         assert min(at_ms for _, _, at_ms in logs.lookups) == NOW_MS - 300_000
+
+
+@pytest.mark.parametrize("is_slow", [True, False, None])
+async def test_the_backfill_skips_a_broker_that_is_found_slow_after_its_start(is_slow: bool | None) -> None:
+    logs = brokers()
+    async with open_console(logs, backfills=True) as ui:
+        source, live = ui.app.state.past_traffic, replace(ui.app.state.picture, rates=LIVE)
+        latency = LatencySnapshot({1: BrokerLatency(1, is_slow=is_slow)})
+        source.backfill_if_due(live, NOW_MS)
+        source.backfill_if_due(replace(live, latency=latency), NOW_MS)
+        await ui.until(source._request.done)
+        assert bool(logs.lookups) == (not is_slow)
+        await ui.press("3", "c")
+        await ui.until(lambda: bool(logs.lookups))
 
 
 @pytest.mark.parametrize(("partitions", "backfills"), [(1, False), (1_501, True)])
