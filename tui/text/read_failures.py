@@ -34,7 +34,7 @@ def read_failure_lines(
         sorted(failures, key=lambda fault: (not fault.blocks, fault.what != CLUSTER_MISMATCH))
     )
     shown = ordered if len(ordered) <= limit else ordered[: limit - 1]
-    lines = [_format_cause(group, now) for group in shown]
+    lines = [_format_cause(group, now, max(limit, _MAX_NAMES)) for group in shown]
     omitted = sum(map(len, ordered[len(shown) :]))
     if omitted:
         hint = TextRun("   press 5 to see all", Tone.MUTED) if limit == DEFAULT_FAILURE_LINES else TextRun("")
@@ -65,7 +65,7 @@ def zookeeper_error(reason: str) -> str:
     return reason if stale is None else stale[1] or "no response"
 
 
-def _format_cause(faults: Sequence[ReadFailure], now: float) -> Line:
+def _format_cause(faults: Sequence[ReadFailure], now: float, max_names: int) -> Line:
     """Format the failures that have one cause: the data, its location, the reason and the age."""
     first = faults[0]
     if is_zookeeper_outage(first) and _STALE_ZOOKEEPER.search(first.reason):
@@ -73,7 +73,7 @@ def _format_cause(faults: Sequence[ReadFailure], now: float) -> Line:
     else:
         data = list(dict.fromkeys(fault.what for fault in faults))
         nodes = list(dict.fromkeys(fault.where for fault in faults if fault.where not in ("", "cluster")))
-        subject = ", ".join(first_few(names, _MAX_NAMES) for names in (data, nodes) if names)
+        subject = ", ".join(first_few(names, max_names) for names in (data, nodes) if names)
         reason = _WITHHELD.sub("", first.reason)
     since = TextRun(f" ({age(now - min(fault.since for fault in faults))})", Tone.MUTED)
     return (TextRun(f"▲ {safe(subject)}", Tone.WARN), TextRun(f": {safe(reason)}"), since)

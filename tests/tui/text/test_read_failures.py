@@ -1,7 +1,7 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.model import ReadFailure
-from ktui.tui.text.read_failures import read_failure_lines
+from ktui.tui.text.read_failures import MAX_FAILURE_LINES, read_failure_lines
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW
 from tests.tui.states import zookeeper_lost
@@ -16,6 +16,12 @@ def test_failures_with_one_cause_share_a_line() -> None:
     assert list(map(plain, read_failure_lines(WITHHELD, NOW))) == [
         "▲ configs, quotas: ZooKeeper is down (9s)"
     ]
+
+
+def test_the_problems_screen_names_the_brokers_that_other_screens_only_count() -> None:
+    failures = [ReadFailure("log dirs", f"broker {n}", "timed out", NOW) for n in range(1, 6)]
+    assert "broker 3 and 2 more:" in plain(read_failure_lines(failures, NOW)[0])
+    assert "broker 4, broker 5:" in plain(read_failure_lines(failures, NOW, MAX_FAILURE_LINES)[0])
 
 
 def test_a_zookeeper_outage_and_its_consequences_take_one_row() -> None:
