@@ -83,6 +83,8 @@ async def test_the_backfill_is_drawn_but_never_enters_the_cluster_state() -> Non
         assert state.rates.history("orders", 300) == LIVE.history("orders", 300)
         assert state.picture.rates.past is None
         assert min(at_ms for _, _, at_ms in logs.lookups) == NOW_MS - 300_000
+        await ui.press("3", "enter")
+        await ui.until(lambda: "⡇" * 40 in ui.text.partition(" Replicas  ")[2])
 
 
 @pytest.mark.parametrize("is_slow", [True, False, None])

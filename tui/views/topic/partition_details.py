@@ -16,6 +16,7 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import describe_entry, entry_tone
 from ktui.tui.text.formats import UNKNOWN, rate
 from ktui.tui.text.node_states import node_label, node_symbol
+from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.topic.history_rows import BATCH_SIZE, HistorySearch, describe_entry_cause
@@ -73,7 +74,8 @@ class PartitionDetails:
     def _chart(self, topic: str, index: int, width: int, height: int) -> Sequence[Line]:
         """Draw the partition's message rate, unless it is idle or there is too little space."""
         state = self._state
-        points = state.rates.history((topic, index), _CHART_SPANS_S[-1])
+        live = state.rates.history((topic, index), _CHART_SPANS_S[-1])
+        points = backfilled_history(state.rates, (topic, index), live, _CHART_SPANS_S[-1])
         if height < _MIN_CHART_HEIGHT or not any(point.value for point in points):
             return ()
         span_s = next(
