@@ -391,7 +391,7 @@ def test_a_balance_needs_exactly_the_permissions_of_its_row(guest_of_two_brokers
 
 SCREENS_WITHOUT: Final = {
     "1": ("(unknown: topics", NO_VISIBLE_TOPICS_MESSAGE),
-    "2": ("log dirs, broker 1: needs Describe on Cluster",),
+    "2": ("needs Describe on Cluster",),
     "3": (NO_VISIBLE_TOPICS_MESSAGE,),
     "4": (NO_VISIBLE_TOPICS_MESSAGE,),
     "5": (NO_VISIBLE_TOPICS_MESSAGE,),
@@ -426,6 +426,10 @@ def test_every_screen_says_what_is_missing(guest: Guest) -> None:
             go(terminal, where)
             for sentence in sentences:
                 terminal.wait_for(lambda lines, one=sentence: one in joined(lines), 30)
+        go(terminal, "2")
+        # Other data and brokers with the same cause share the line.
+        log_dirs = re.compile(r"log dirs[^:▲]* broker 1[^:▲]*: needs Describe on Cluster")
+        terminal.wait_for(lambda lines: log_dirs.search(joined(lines)), 30)
         if guest.secured.mode is SandboxMode.KRAFT:
             go(terminal, "9")
             terminal.wait_for("The quorum state is unknown: needs Describe on Cluster", 30)

@@ -28,6 +28,8 @@ from tests.tui.harness import console
         ("consumer lag", "groups", ""),
         ("isr", "partitions", ""),
         ("rf", "move", ""),
+        ("undo", "recreate", ""),
+        ("undo orders", "recreate", "orders"),
         ("reassign partitions", "move", ""),
         ("ctx", "clusters", ""),
         ("txn", "transactions", ""),
