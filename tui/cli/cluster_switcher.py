@@ -27,6 +27,7 @@ _PROFILE_OVERRIDES: Final = (
     "command_config",
     "controller_command_config",
     "zk_config",
+    "server_config",
     "connect",
     "schema_registry",
 )

@@ -12,6 +12,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.zookeeper.connection.zk_config import load_target_zk_config
+from ktui.tui.cli.cluster_switcher import ClusterSwitcher
 from ktui.tui.cli.connection_notes import connection_notes
 from ktui.tui.cli.options import add_connection_options
 from ktui.tui.cli.target import target_from_options
@@ -126,3 +127,9 @@ def test_errors_name_the_cause(settings: str, cause: str) -> None:
 def test_client_properties_are_not_taken_for_a_default_broker() -> None:
     with pytest.raises(ConfigError, match="use -c"):
         target("--server-config", "client.properties")
+
+
+def test_the_brokers_credentials_apply_to_one_visit_of_a_profile() -> None:
+    command = click.command("test")(add_connection_options(lambda **given: ClusterSwitcher(given, target)))
+    assert command.main(SERVER, standalone_mode=False)._has_options
+    assert not command.main((), standalone_mode=False)._has_options
