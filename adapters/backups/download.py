@@ -105,11 +105,16 @@ class Download:
             self._add_gap(partition, self._ends[partition], "the log was truncated during the backup")
 
     def _write_record_set(self, partition: int, fetched: RecordSet) -> None:
-        for batch in fetched.visible:
+        visible = set(fetched.visible)
+        for batch in fetched.batches:
             if self._positions[partition] >= self._ends[partition]:
                 break
             try:
-                self._write_batch(partition, fetched.data, batch)
+                # Hidden batches are checked too, because corruption can make records look like a marker.
+                if not is_intact(fetched.data, batch):
+                    self._add_gap(partition, batch.last_offset + 1, "the batch's checksum does not match")
+                elif batch in visible:
+                    self._write_batch(partition, fetched.data, batch)
             except ProtocolError as error:
                 self._add_gap(partition, batch.last_offset + 1, str(error))
             self._advance(partition, batch.last_offset + 1)
@@ -117,8 +122,6 @@ class Download:
 
     def _write_batch(self, partition: int, data: bytes, batch: RecordBatch) -> None:
         """Write the records of a batch that are in range. Raises ProtocolError if the batch is corrupt."""
-        if not is_intact(data, batch):
-            raise ProtocolError("the batch's checksum does not match")
         start, end = self._positions[partition], self._ends[partition]
         for chunk in iter_record_chunks(data, batch):
             records = [record for record in chunk if start <= record.offset < end]

@@ -84,6 +84,23 @@ async def test_a_corrupt_batch_is_a_gap(cluster: LogCluster, path: Path) -> None
     assert (await values(result), files(path)) == ([b"a", b"c"], ["orders.gz.incomplete"])
 
 
+async def test_a_corrupt_batch_that_looks_like_a_marker_is_a_gap(cluster: LogCluster, path: Path) -> None:
+    batches = cluster.topics["orders"][0].batches
+    data = bytearray(batches[1].data)
+    data[22] |= 0x20  # The control bit of the batch's attributes.
+    batches[1] = batches[1]._replace(data=bytes(data))
+    result = await take(cluster, path)
+    assert [(gap.start, gap.end) for gap in result.trailer.gaps] == [(1, 2)]
+
+
+async def test_aborted_records_and_markers_are_omitted(cluster: LogCluster, path: Path) -> None:
+    (log,) = cluster.topics["orders"]
+    log.begin_transaction()
+    log.end_transaction(commit=False)
+    result = await take(cluster, path)
+    assert (result.is_complete, await values(result)) == (True, [b"a", b"b", b"c"])
+
+
 async def test_a_transaction_that_ends_soon_is_awaited(cluster: LogCluster, path: Path) -> None:
     (log,) = cluster.topics["orders"]
     log.begin_transaction(value=b"d")
