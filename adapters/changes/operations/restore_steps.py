@@ -20,7 +20,7 @@ from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan
-from ktui.adapters.changes.restores.request import LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
+from ktui.adapters.changes.restores.request import LOG_APPEND_TIME, RETRY_ADVICE, TIMESTAMP_TYPE, RestoreTopic
 from ktui.adapters.changes.restores.target import (
     TopicState,
     find_conflicts,
@@ -51,6 +51,7 @@ class RestoreRun:
         self._backup = change.backup
         self._target = change.target
         self._name = change.topic
+        self._late_warnings: list[str] = []
 
     async def run(self) -> ChangeEvidence:
         """Run all steps. Raises AdapterError only if nothing was changed."""
@@ -87,6 +88,8 @@ class RestoreRun:
         for finding in await find_conflicts(self._change, state.configs):
             if finding.is_blocking:
                 raise GuardError(GuardName.RESTORE, finding.message(self._change, topic_exists=True))
+            if not any(warning.startswith(finding.text) for warning in self._plan.warnings):
+                self._late_warnings.append(finding.text)
         return state
 
     async def _fill(self, state: TopicState) -> ChangeEvidence:
@@ -105,7 +108,7 @@ class RestoreRun:
             if not is_changed and not upload.has_unacknowledged:
                 raise
             text = f"The restore of {self._name} stopped with {upload.written:,} of {total} acknowledged: {error}"
-            advice = "No group offsets were restored. Delete the topic, and then restore again."
+            advice = f"No group offsets were restored. {RETRY_ADVICE}"
             if not is_changed:
                 return ChangeEvidence(f"{text.rstrip('.')}.", False, unknown=advice)
             return acknowledged_evidence(text, is_whole=False, notes=(advice,))
@@ -116,7 +119,7 @@ class RestoreRun:
         return acknowledged_evidence(
             f"Restored {total} to {self._name}{groups}.",
             is_whole=not failures and not group_failures,
-            notes=(*failures, *group_failures, *notes),
+            notes=(*failures, *group_failures, *notes, *self._late_warnings),
         )
 
     async def _offset_notes(self, before: TopicState, upload: Upload) -> list[str]:

@@ -21,7 +21,7 @@ from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
-from ktui.adapters.changes.restores.request import RESTORE_FIELDS, RestoreTopic
+from ktui.adapters.changes.restores.request import RESTORE_FIELDS, RETRY_ADVICE, RestoreTopic
 from ktui.adapters.changes.topic_spec import CreateTopic, parse_configs, validate_create_topic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError, GuardError
@@ -135,10 +135,7 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
     def interruption_message(self, change: RestoreTopic, stage: ChangeStage) -> str:
         if stage is ChangeStage.CHECKING:
             return super().interruption_message(change, stage)
-        return (
-            f"Interrupted: {change.topic} may lack records, configs or group offsets. Delete the topic, and then "
-            "restore again."
-        )
+        return f"Interrupted: {change.topic} may lack records, configs or group offsets. {RETRY_ADVICE}"
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: RestoreTopic) -> ChangeEvidence:
         from ktui.adapters.changes.operations.restore_steps import RestoreRun

@@ -57,6 +57,7 @@ def _check_retention_time(
 ) -> Iterator[Finding]:
     limit, stats = retention_limit(configs, "retention.ms"), backup.stats
     if limit is None or stats.oldest_ms is None or stats.oldest_ms >= now_ms - limit:
+        yield from _check_lower_retention(backup, "retention.ms", limit)
         return
     setting = f"retention.ms={humanize_config_value('retention.ms', str(limit))}"
     if stats.oldest_unexpired_ms is not None and stats.oldest_unexpired_ms < now_ms - limit:
@@ -80,6 +81,7 @@ def _check_retention_size(backup: VerifiedBackup, configs: Mapping[str, str]) ->
         yield Finding(text, f"compression.type={codec}", is_blocking=False)
     limit = retention_limit(configs, "retention.bytes")
     if limit is None or max(sizes) <= limit:
+        yield from _check_lower_retention(backup, "retention.bytes", limit)
         return
     # Kafka deletes whole segments, so the source could hold more than its own limit. That excess had expired.
     source_limit = retention_limit(backup.header.effective_configs, "retention.bytes")
@@ -94,6 +96,18 @@ def _check_retention_size(backup: VerifiedBackup, configs: Mapping[str, str]) ->
         f"partition takes {format_size(max(sizes))}."
     )
     yield Finding(text, "retention.bytes=-1", is_blocking=max(unexpired) > limit)
+
+
+def _check_lower_retention(backup: VerifiedBackup, key: str, limit: int | None) -> Iterator[Finding]:
+    """Warn about a limit that deletes nothing yet, but is lower than the source's. Defaults differ between clusters."""
+    source = backup.header.effective_configs
+    if limit is None or key not in source:
+        return
+    source_limit = retention_limit(source, key)
+    if source_limit is None or limit < source_limit:
+        setting = f"{key}={humanize_config_value(key, str(limit))}"
+        text = f"With {setting}, Kafka will delete records sooner than on the source."
+        yield Finding(text, f"{key}={source_limit or -1}", is_blocking=False)
 
 
 def _check_compaction(

@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 
 TIMESTAMP_TYPE: Final = "message.timestamp.type"
 CREATE_TIME, LOG_APPEND_TIME = "CreateTime", "LogAppendTime"
+RETRY_ADVICE: Final = (
+    "Check that no other producer has written to the topic, then delete it and restore again."
+)
 _MAX_NAMED_GROUPS: Final = 10
 
 RESTORE_FIELDS: Final = (

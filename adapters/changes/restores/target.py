@@ -7,6 +7,7 @@ import time
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
@@ -58,7 +59,7 @@ def unusable_reason(state: TopicState, partitions: int) -> str | None:
 async def find_conflicts(change: RestoreTopic, configs: Mapping[str, str]) -> list[Finding]:
     """Check the backup against a target's effective configs, as of now."""
     assert change.backup is not None
-    now_ms, is_explicit = time.time_ns() // 1_000_000, "cleanup.policy" in change.configs
+    now_ms, is_explicit = time.time_ns() // 1_000_000, "compact" in cleanup_policies(change.configs)
     return await asyncio.to_thread(
         check_target, change.backup, configs, now_ms, allows_compaction=is_explicit
     )

@@ -10,6 +10,8 @@ import pytest
 
 from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.restores.checks import check_target
+from ktui.adapters.changes.restores.request import RestoreTopic
+from ktui.adapters.changes.restores.target import find_conflicts
 from tests.support.backups import CREATED_MS, stored, write_backup
 
 REFUSED, REPORTED = [True], [False]
@@ -29,6 +31,11 @@ OLD = {"timestamp": CREATED_MS - 5_000}
         (OLD, "retention.ms=4000 cleanup.policy=compact", "retention.ms=4000", REFUSED),
         (OLD, "cleanup.policy=compact", "retention.ms=1 cleanup.policy=compact", []),
         ({"timestamp": None}, "", "retention.ms=4000", []),
+        ({}, "retention.ms=-1", "retention.ms=4000", REPORTED),
+        ({}, "retention.ms=9000", "retention.ms=4000", REPORTED),
+        ({}, "retention.ms=4000 cleanup.policy=compact", "retention.ms=4000", REPORTED),
+        ({}, "retention.ms=4000", "retention.ms=4000", []),
+        ({}, "retention.bytes=-1", "retention.bytes=6000", REPORTED),
         (LARGE, "", "retention.bytes=4000", REFUSED),
         (LARGE, "retention.bytes=4000", "retention.bytes=4000", REPORTED),
         (LARGE, "retention.bytes=4000", "retention.bytes=2000", REFUSED),
@@ -65,6 +72,16 @@ async def test_records_that_fitted_only_compressed_exceed_the_same_retention(tmp
     findings = check_target(backup, configs, CREATED_MS, allows_compaction=False)
     assert [one[1:] for one in findings] == [("compression.type=zstd", False), ("retention.bytes=-1", True)]
     assert not check_target(backup, configs | parse(findings[0].remedy), CREATED_MS, allows_compaction=False)
+
+
+@pytest.mark.parametrize(("policy", "expected"), [("delete", REFUSED), ("compact", REPORTED)])
+async def test_only_a_request_for_compaction_allows_a_compacted_target(
+    tmp_path: Path, policy: str, expected: list[bool]
+) -> None:
+    backup = await verify_backup(write_backup(tmp_path / "file", [stored(0), stored(1)]))
+    change = RestoreTopic(backup.path, configs={"cleanup.policy": policy}).with_backup(backup)
+    findings = await find_conflicts(change, {"cleanup.policy": "compact"})
+    assert [finding.is_blocking for finding in findings] == expected
 
 
 def parse(configs: str) -> dict[str, str]:
