@@ -18,7 +18,7 @@ from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc, parse_timestamp_ms
 from ktui.adapters.rates.past.history import TrafficHistory, TrafficQuery
-from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, step_boundaries
+from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, TrafficStep, step_boundaries
 from ktui.past_rate import PastEstimate
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_note
@@ -36,6 +36,7 @@ from ktui.widgets.text.cells import plain
 Json = dict[str, Any]
 MAX_STEPS: Final = 20_000
 _DEFAULT_STEPS: Final = 100
+_MIN_PEAK_MS: Final = 10_000
 _CHART_ROWS: Final = 10
 _MAX_WIDTH: Final = 120
 _CSV_COLUMNS: Final = ("topic", "start_ms", "messages", "complete", "start")
@@ -147,7 +148,7 @@ def _text_lines(name: str, series: TrafficSeries, step_ms: int) -> Iterator[str]
         amount = f"{amount} found" if total else "unknown traffic"
     yield f"{safe(name)}: {amount} since {format_timestamp_ms(series.steps[0].start_ms, UTC)}"
     if total:
-        peak = max(series.steps, key=lambda step: step.messages or 0)
+        peak = _peak_step(series, step_ms)
         yield (
             f"Messages per second in steps of {format_exact_duration(step_ms)}. "
             f"Peak: {rate(peak.rate)} at {format_timestamp_ms(peak.start_ms, UTC)}"
@@ -155,6 +156,14 @@ def _text_lines(name: str, series: TrafficSeries, step_ms: int) -> Iterator[str]
         yield from _chart_lines(series)
     yield from map(safe, traffic_notes(series))
     yield ""
+
+
+def _peak_step(series: TrafficSeries, step_ms: int) -> TrafficStep:
+    """Return the step with the highest rate. One batch in a step that has only just begun is not a peak."""
+    shortest_ms = min(step_ms, _MIN_PEAK_MS)
+    return max(
+        series.steps, key=lambda step: (step.messages or 0) / max(step.end_ms - step.start_ms, shortest_ms)
+    )
 
 
 def _chart_lines(series: TrafficSeries) -> Iterator[str]:

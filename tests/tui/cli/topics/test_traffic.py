@@ -38,3 +38,16 @@ def test_unknown_estimated_silent_and_exact_steps_look_different(monkeypatch: py
     assert "2.0 at 1970-01-01 00:03:00" in lines[1]
     baseline = next(line for line in lines if line.startswith("0 "))
     assert "".join(dict.fromkeys(baseline[2:])) == "?/_#"
+
+
+@pytest.mark.parametrize(
+    ("elapsed_ms", "messages", "peak"),
+    [(600_000, 3_000, "5.0 at 1970-01-01 01:00"), (100, 5, "1.0 at 1970-01-01 00:00")],
+)
+def test_the_running_step_can_be_the_peak(elapsed_ms: int, messages: int, peak: str) -> None:
+    hour = 3_600_000
+    steps = (
+        TrafficStep(0, hour, 3_600, Doubt.NONE),
+        TrafficStep(hour, hour + elapsed_ms, messages, Doubt.NONE),
+    )
+    assert peak in list(_text_lines("orders", TrafficSeries(steps, Doubt.NONE), hour))[1]
