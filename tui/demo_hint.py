@@ -36,6 +36,15 @@ _TIPS: Final = {
     ProblemKind.BROKER_FENCED: _OTHER._replace(news="A broker is down."),
 }
 """The tip for each kind of problem, latest in the recording first."""
+_FIELD_FILTERS: Final = {
+    "audit": ".result = failed",
+    "clicks": ".device = phone",
+    "invoices": ".amount > 100",
+    "orders": ".amount > 100",
+    "payments": ".amount > 100",
+    "stock": ".reserved > 2",
+}
+"""For each topic with sample records, a filter that matches some of them."""
 
 
 def demo_hint(state: ConsoleState, pages: PageStack) -> tuple[StatusSegment, ...]:
@@ -56,12 +65,7 @@ def _advice(state: ConsoleState, pages: PageStack) -> Line:
     if pages.here.screen == ScreenName.TAIL:
         if pages.here.subject is None:
             return line("Select a topic, such as payments, and press ", *_press("enter", "for its records."))
-        return line(
-            "Press ",
-            *_press(state.key("filter"), "and type "),
-            *_press("key=customer-7", "or "),
-            TextRun(".amount > 100", Tone.KEY),
-        )
+        return _records_advice(state, str(pages.here.subject))
     if pages.can_go_back:
         return line("Press ", *_press("esc", "to go back, or "), *_press(state.key("help"), "for help."))
     tip = _choose_tip(state)
@@ -71,6 +75,21 @@ def _advice(state: ConsoleState, pages: PageStack) -> Line:
         ("enter", tip.details) if pages.here.screen == tip.screen else (state.key(tip.screen), tip.purpose)
     )
     return line(f"{tip.news} Press ", *_press(key, f"{purpose}."))
+
+
+def _records_advice(state: ConsoleState, subject: str) -> Line:
+    """Suggest filters that find sample records in `subject`, which names one topic or several."""
+    if subject not in _FIELD_FILTERS and state.snapshot.topics.get(subject) is not None:
+        return line(
+            "This topic has no sample records. Press ",
+            *_press(state.key(ScreenName.TAIL), "and select payments."),
+        )
+    return line(
+        "Press ",
+        *_press(state.key("filter"), "and type "),
+        *_press("key=customer-7", "or "),
+        TextRun(_FIELD_FILTERS.get(subject, ".order > 12000"), Tone.KEY),
+    )
 
 
 def _choose_tip(state: ConsoleState) -> _Tip | None:

@@ -69,6 +69,19 @@ async def test_the_key_filter_finds_sample_records_up_to_the_playback_time() -> 
         assert not ui.app.has_dialog
 
 
+async def test_the_suggested_filter_fits_the_topic() -> None:
+    async with replay(DEMO, is_demo=True) as ui:
+        player = ui.app.state.player
+        assert player is not None
+        player.seek(player.playing.begins_at + 30)
+        await ui.command("tail connect-status")
+        await ui.until(lambda: "no sample records" in ui.lines[-2])
+        await ui.command("tail clicks")
+        await ui.until(lambda: "laptop" in ui.text and " or " in ui.lines[-2])
+        await ui.command(f"tail clicks {ui.lines[-2].partition(' or ')[2].split('  ')[0]}")
+        await ui.until(lambda: "/shop/" in ui.text and "laptop" not in ui.text)
+
+
 async def test_the_same_file_has_no_records_as_an_ordinary_replay() -> None:
     async with replay(DEMO) as ui:
         await ui.command("tail payments")
