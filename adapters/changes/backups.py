@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -98,6 +98,25 @@ async def _check_unchanged(context: ApplyContext, change: DeleteTopic, backup: V
             raise AdapterError(
                 "Records were written or partitions were added since the backup began. Stop the producers, and "
                 f"try again. The outdated backup is {backup.path}."
+            )
+        leaders = {partition.leader for partition in topic.partitions}
+        await gather_all(_check_replicated(context.admin, topic, leader, ends) for leader in leaders)
+
+
+async def _check_replicated(
+    admin: AdminClient, topic: TopicDescription, leader: int, ends: Mapping[tuple[str, int], int]
+) -> None:
+    """Raise AdapterError if a leader has records above the high watermark, as `acks=1` allows.
+
+    This is best effort, because a Kafka-compatible server need not report its log end offsets.
+    """
+    indexes = [partition.index for partition in topic.partitions if partition.leader == leader]
+    log_ends = await best_effort(admin.client.replica_end_offsets(leader, topic.name, indexes))
+    for index, log_end in (unknown_to_none(log_ends) or {}).items():
+        if isinstance(log_end, int) and log_end > ends[topic.name, index]:
+            raise AdapterError(
+                f"Partition {index} has records above its high watermark, which cannot be read yet. Stop the "
+                "producers, wait until the replicas are in sync, and try again."
             )
 
 
