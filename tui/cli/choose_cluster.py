@@ -124,7 +124,7 @@ def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | 
         case KeepCluster() if current is not None:
             return current
         case RunCommand(name=name):
-            os.execv(sys.executable, [sys.executable, "-m", "ktui", name])
+            os.execv(sys.executable, [sys.executable, *["-I"] * sys.flags.isolated, "-m", "ktui", name])
     raise AssertionError(choice)
 
 

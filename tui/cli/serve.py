@@ -102,7 +102,15 @@ def visitor_command(taken: dict[str, Any]) -> list[str]:
 
     The console is always read-only, regardless of the options. No secret is added beyond what the user typed.
     """
-    args = [sys.executable, "-m", "ktui", "--read-only", "--timeout", str(taken["timeout_s"])]
+    args = [
+        sys.executable,
+        *["-I"] * sys.flags.isolated,
+        "-m",
+        "ktui",
+        "--read-only",
+        "--timeout",
+        str(taken["timeout_s"]),
+    ]
     for name, value in taken.items():
         if value and name not in _NOT_FORWARDED:
             flag = "--kafka-connect" if name == "connect" else f"--{name.replace('_', '-')}"
