@@ -61,6 +61,9 @@ async def diagnose_brokers(
         )
     else:
         print_lines([*_table_lines(latencies), "", *_wrap(_explanation_lines(latencies))])
+        others = (each for each in measured.brokers.values() if broker not in (None, each.broker))
+        if slow := text.slow_brokers_text(others):
+            print_note(f"{slow}. Omit the broker ID to see why.")
     if any(each.is_slow for each in latencies):
         return ExitCode.REFUSED
     return ExitCode.DONE if latencies and all(each.response for each in latencies) else ExitCode.NO_CONNECTION
