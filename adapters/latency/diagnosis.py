@@ -69,7 +69,7 @@ def _judge(latency: BrokerLatency, peers: Sequence[BrokerLatency]) -> BrokerLate
         is_blamed_for[Cause.STALLS] = bool(delays) and _stands_out(response.delay_ms, delays)
     if (local_ms := _phase_ms(activity, Phase.LOCAL) or 0) >= SLOW_MS:
         others = [ms for peer in peers if (ms := _phase_ms(peer.activity, Phase.LOCAL)) is not None]
-        is_blamed_for[Cause.SLOW_LOCAL] = not others or _stands_out(local_ms, others)
+        is_blamed_for[Cause.SLOW_LOCAL] = _stands_out(local_ms, others) if others else not peers
     is_throttled = (activity.throttle_ms or 0) >= 1 or activity.throttled_clients
     latency = replace(latency, causes=(*is_blamed_for, *([Cause.THROTTLED] if is_throttled else ())))
     if any(is_blamed_for.values()):

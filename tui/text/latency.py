@@ -26,6 +26,14 @@ _DOUBTS: Final = {
     Doubt.NO_FAST_PEER: "no other broker is clearly faster, so the network or a shared host may cause the delay",
     Doubt.SUSPECTED_FOLLOWER: "other brokers seem to wait for it, but it has no Produce metrics to compare",
 }
+_CHECK_NAMES: Final = {
+    Cause.GC: "GC",
+    Cause.HANDLERS_BUSY: "request handlers",
+    Cause.NETWORK_THREADS_BUSY: "network threads",
+    Cause.SLOW_LOCAL: "disk writes",
+    Cause.WAITS_FOR_FOLLOWERS: "replication",
+    Cause.THROTTLED: "quotas",
+}
 _MAX_NAMES: Final = 3
 _MIN_SHARE: Final = 0.05
 
@@ -150,8 +158,8 @@ def _gaps(latency: BrokerLatency) -> Iterator[tuple[str, str]]:
         yield "disk writes, replication, thread usage, GC and quotas", _metrics_gap(latency)
     elif causes := unchecked_causes(activity):
         is_quiet = activity.produce_requests is not None and Cause.SLOW_LOCAL in causes
-        for cause_names, reason in _split_by_reason(causes, is_quiet=is_quiet):
-            yield ", ".join(cause_names), reason
+        for unchecked, reason in _split_by_reason(causes, is_quiet=is_quiet):
+            yield ", ".join(_CHECK_NAMES[cause] for cause in unchecked), reason
 
 
 def _split_by_reason(causes: Sequence[Cause], *, is_quiet: bool) -> Iterator[tuple[list[Cause], str]]:

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.latency.model import Cause, LatencySnapshot, SlowBroker
+from ktui.adapters.latency.model import Activity, Cause, LatencySnapshot, SlowBroker
 from ktui.adapters.latency.problems import SlowBrokerTracker
-from ktui.tui.text.latency import explain_cause, verdict_text
+from ktui.tui.text.latency import explain_cause, not_checked, verdict_text
 from tests.adapters.latency.measurements import FAR, FAST, STALLING, activity, diagnosed, responses
 
 WAITING = activity(remote=300)
@@ -29,6 +29,9 @@ CASES = {
     "always queueing": ((FAST, (FAR, activity(request_queue=150, handler_idle=None))), [False, True]),
     "too few writes": ((activity(), activity(local=500, produce_requests=2)), [False, False]),
     "all disks slow": ((activity(local=200),) * 3, [None] * 3),
+    "idle peer": ((activity(produce_requests=0), activity(local=200)), [False, None]),
+    "peer not scraped yet": ((FAST, activity(local=200)), [False, None]),
+    "slow disk on the only broker": ((activity(local=200),), [True]),
     "trailing gauge": ((FAST, activity(network_idle=0.0)), [False, False]),
     "cached scrape": ((FAST, activity(handler_idle=0.0, produce_requests=0)), [False, False]),
     "stuck handlers": ((FAST, ((), activity(handler_idle=0.0, produce_requests=0))), [False, True]),
@@ -63,6 +66,12 @@ def test_each_cause_has_evidence_and_explains_the_waiting_leaders(
     assert (verdicts[2].is_slow, verdicts[2].causes) == (True, (cause,))
     assert evidence in explain_cause(cause, verdicts[2])
     assert (verdicts[1].is_slow, verdicts[1].waits_for, verdicts[3].causes) == (False, (2,), ())
+
+
+def test_gaps_name_what_was_not_checked() -> None:
+    quiet, not_exported = not_checked(diagnosed(Activity(produce_requests=0)).values())
+    assert quiet.startswith("disk writes, replication on broker 1")
+    assert not_exported.startswith("GC, request handlers, network threads, quotas on broker 1")
 
 
 def test_long_stalls_count_by_their_duration() -> None:
