@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Sequence
 from pathlib import Path
 from typing import ClassVar
@@ -13,11 +14,14 @@ from textual.binding import Binding, BindingType
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
+from ktui.adapters.authentication.server_properties import ServerProperties
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster
+from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, UseServerConfig
 from ktui.tui.connect.form import ConnectForm
 from ktui.tui.connect.help import connect_help
 from ktui.tui.console.settings import ConsoleAppearance
+from ktui.tui.text.sanitise import safe
 from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal
 from ktui.widgets.forms.dialog import Dialog
@@ -25,6 +29,7 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import TextRun, Tone, line
 
 TITLE_WIDTH = 26
+_ERROR_DISPLAY_S = 30
 
 
 class ConnectApp(ThemedApp[Choice]):
@@ -75,7 +80,11 @@ class ConnectApp(ThemedApp[Choice]):
     @on(OptionList.OptionSelected)
     def _handle_selection(self, event: OptionList.OptionSelected) -> None:
         """Exit with the selected choice, or open the form for a new cluster."""
+        self.clear_notifications()
         choice = self._entries[event.option_index].choice
+        if isinstance(choice, UseServerConfig):
+            self.run_worker(self._use_server_config(choice), exclusive=True)
+            return
         if choice is not None:
             self.exit(choice)
             return
@@ -86,6 +95,16 @@ class ConnectApp(ThemedApp[Choice]):
                 self.exit(form.choice)
 
         self.push_screen(form, use)
+
+    async def _use_server_config(self, choice: UseServerConfig) -> None:
+        """Exit with the choice, or show why its file is unusable. Often only the broker's user can read it."""
+        try:
+            await asyncio.to_thread(_check_server_config, choice.path)
+        except ConfigError as error:
+            message = f"ktui --server-config failed: {error}"
+            self.notify(safe(message), severity="error", timeout=_ERROR_DISPLAY_S, markup=False)
+        else:
+            self.exit(choice)
 
     def action_help(self) -> None:
         if not isinstance(self.screen, Dialog):
@@ -110,6 +129,15 @@ class ConnectApp(ThemedApp[Choice]):
 
     def action_up(self) -> None:
         self._list.action_cursor_up()
+
+
+def _check_server_config(path: str) -> None:
+    """Raise ConfigError if a broker's file does not supply the addresses and credentials to connect with."""
+    server = ServerProperties(path)
+    server.broker_addresses()
+    server.broker_security()
+    if server.controller_addresses():
+        server.controller_security()
 
 
 def _format_entry(entry: ChoiceLine) -> Text:

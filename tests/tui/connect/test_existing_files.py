@@ -8,6 +8,7 @@ import pytest
 from textual.events import Paste
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.tui.connect.choices import UseServerConfig
 from ktui.tui.connect.pasted import ConsentRequiredError, parse_connection_text
 from tests.support.network.strangers import closed_port
 from tests.support.sample_files import PASSWORD, write_samples
@@ -90,3 +91,19 @@ async def test_the_form_shows_the_source_and_the_address(
         await pilot.press("enter", *((*"yes", "enter") if agrees else ("escape",)))
         await wait_for(app, pilot, "admin" if agrees else "Address *")
         assert form.values().get("password") == (PASSWORD if agrees else None)
+
+
+async def test_an_unusable_broker_file_keeps_the_start_screen_open(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "quorum").write_text("process.roles=controller")
+    monkeypatch.setattr(
+        "ktui.tui.cli.choose_cluster.find_server_configs", lambda: ["server.properties", "quorum"]
+    )
+    app = made(tmp_path)
+    async with app.run_test(size=(160, 45), notifications=True) as pilot:
+        await pilot.press("end", "enter")
+        await wait_for(app, pilot, "failed: quorum")
+        await pilot.press("up", "enter")
+        await app.workers.wait_for_complete()
+    assert app.return_value == UseServerConfig("server.properties")
