@@ -40,7 +40,10 @@ def with_server_config(target: ConnectionConfig, path: str) -> ConnectionConfig:
 def server_config_notes(target: ConnectionConfig, path: str) -> Iterator[str]:
     """Yield messages that say whose credentials the target uses, and whether it can make changes."""
     mode = "Read-only without --allow-writes" if target.is_read_only else "Changes are allowed"
-    yield f"Using the broker's own {_describe_credentials(target.security)} from {path}. {mode}."
+    used = _describe_credentials(target.security)
+    if used == "settings" and (other := _describe_credentials(target.controller_security)) != used:
+        used = f"controller {other}"
+    yield f"Using the broker's own {used} from {path}. {mode}."
     if target.zookeeper and not target.zk_config:
         login = ServerProperties(path).zookeeper_login()
         if login is not None and "password" not in login.options:

@@ -133,3 +133,15 @@ def test_the_brokers_credentials_apply_to_one_visit_of_a_profile() -> None:
     command = click.command("test")(add_connection_options(lambda **given: ClusterSwitcher(given, target)))
     assert command.main(SERVER, standalone_mode=False)._has_options
     assert not command.main((), standalone_mode=False)._has_options
+
+
+@pytest.mark.parametrize("options", [(), ("-c", "kcat.conf")])
+def test_credentials_that_only_the_controllers_get_are_named(options: tuple[str, ...]) -> None:
+    Path("kafka_server_jaas.conf").write_text(
+        'KafkaServer { a.PlainLoginModule required username="node" password="p"; };'
+    )
+    server(
+        "process.roles=broker controller.quorum.voters=1@[::1]:2 controller.listener.names=SASL_PLAINTEXT "
+        "sasl.mechanism.controller.protocol=PLAIN"
+    )
+    assert "controller credentials (node)" in connection_notes(target(*SERVER, *options))[0]
