@@ -6,6 +6,7 @@ import os
 import re
 from collections.abc import Mapping, Sequence
 from typing import Final
+from urllib.parse import unquote
 
 from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
 from ktui.adapters.common.errors import ConfigError
@@ -19,6 +20,7 @@ _SECTION: Final = re.compile(
 _ENTRY: Final = re.compile(rf"""(?=\S)(?:[^;"']|{_QUOTED})++;?""")
 _DEFINITION: Final = re.compile(r"""-D([\w.]+)==?("[^"]*"|'[^']*'|[^\s"']*)""")
 _EXPANSION: Final = re.compile(r"\$\{([\w.]+)\}")
+_FILE_URL: Final = re.compile(r"file:(?://(?:localhost)?(?=/))?(?P<path>.*)")
 _MAX_FILE_BYTES: Final = 1 << 20
 
 
@@ -31,7 +33,9 @@ def system_properties() -> Mapping[str, str]:
 
 def kafka_opts_jaas_file() -> str | None:
     """Return the path of the JAAS file that `KAFKA_OPTS` names, or None."""
-    return system_properties().get(LOGIN_CONFIG, "").removeprefix("file:") or None
+    location = system_properties().get(LOGIN_CONFIG, "")
+    url = _FILE_URL.fullmatch(location)
+    return (unquote(url["path"]) if url else location) or None
 
 
 def read_login_module(path: str, sections: Sequence[str], preferred: str = "") -> LoginModule | None:

@@ -1,0 +1,16 @@
+"""The location of the JAAS file in `KAFKA_OPTS`."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.authentication.jaas_file import LOGIN_CONFIG, kafka_opts_jaas_file
+
+
+@pytest.mark.parametrize(
+    ("location", "path"),
+    [("file:///a%20b", "/a b"), ("file://localhost/a", "/a"), ("file:/a", "/a"), ("/a%20b", "/a%20b")],
+)
+def test_only_file_urls_are_decoded(location: str, path: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KAFKA_OPTS", f"-D{LOGIN_CONFIG}={location}")
+    assert kafka_opts_jaas_file() == path
