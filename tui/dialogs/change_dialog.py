@@ -229,6 +229,13 @@ class ChangeDialog(ConfirmName):
             )
         except AdapterError as error:
             self._show_outcome(((TextRun(safe(str(error)), Tone.BAD),),), succeeded=False)
+        except Exception as error:  # Otherwise the dialog would show the change as running forever.
+            text = (
+                f"ktui failed unexpectedly ({type(error).__name__}). The change may have been applied, "
+                "so check the cluster before you try again."
+            )
+            self._show_outcome((line(TextRun(safe(text), Tone.BAD)),), succeeded=False)
+            raise
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""

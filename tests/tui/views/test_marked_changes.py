@@ -267,3 +267,17 @@ async def test_marked_configs_are_reset_together(tmp_path: Path, monkeypatch: py
         await confirm(ui, "yes")
         await ui.until(lambda: ui.app.state.changes_done == 1)
         assert stage.little.topics["payments"] == {"segment.ms": "5"}
+
+
+async def test_an_unexpected_error_is_shown_in_the_dialog(
+    ui: Console, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def fail(*_: object, **__: object) -> None:
+        raise ZeroDivisionError
+
+    monkeypatch.setattr(ChangeExecutor, "apply", fail)
+    await mark_all_users(ui)
+    await ui.press("ctrl+d")
+    await confirm(ui, "delete 3 users")
+    await ui.until(lambda: "failed unexpectedly (ZeroDivisionError)" in ui.text)
+    assert "Continue in background" not in ui.text
