@@ -47,7 +47,8 @@ def _iter_plan_lines(plan: ChangePlan, cluster: str, environment: str | None, wi
     # A long list of facts would push the rest off the screen.
     is_short = len(facts) <= _MAX_FACTS_BEFORE_WARNINGS
     yield from (*facts, *warnings, *chart) if is_short else (*warnings, *chart, *facts)
-    yield line(TextRun(f"To undo: {safe(plan.undo)}", Tone.MUTED))
+    if not plan.refusals:
+        yield line(TextRun(f"To undo: {safe(plan.undo)}", Tone.MUTED))
 
 
 def warning_lines(plan: ChangePlan) -> Iterator[Line]:

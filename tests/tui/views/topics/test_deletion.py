@@ -100,6 +100,11 @@ def test_a_long_list_stands_below_what_must_be_known() -> None:
     assert lines[2:22] == list(facts)
 
 
+def test_a_refused_plan_has_no_undo_advice() -> None:
+    refused = plan(undo="Delete the records.", refusals=(GuardRefusal(GuardName.RESTORE, "Not empty."),))
+    assert refused.undo not in " ".join(texts(plan_lines(refused, "prod-eu", None)))
+
+
 def test_what_became_of_it() -> None:
     queued = ChangeOutcome(OutcomeState.QUEUED, "It is queued.", notes=("Broker 2 is down.",))
     assert texts(outcome_lines(queued)) == ["It is queued.", "Broker 2 is down."]
