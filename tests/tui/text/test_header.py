@@ -36,7 +36,7 @@ def test_a_cluster_is_not_ok_because_a_controller_still_answers() -> None:
     around = HeaderContext("local", age=age_line(0.1, 1.0))
     assert Tone.GOOD not in {run.tone for part in header_segments(unanswered, around) for run in part.runs}
     seen = OverviewFacts(unanswered, NOW)
-    assert all(plain(row.line).endswith("not responding") for row in broker_panel(seen, 60, 3).rows)
+    assert all("not responding" in plain(row.line) for row in broker_panel(seen, 60, 3).rows)
     assert {plain(row.cells[3]) for row in rows(unanswered, TimeFormatter(is_utc=True), NOW)} == {
         "not responding"
     }

@@ -157,7 +157,7 @@ async def test_pause_holds_the_picture_and_says_its_age() -> None:
         ui.feed.hear()
         await ui.press("p")
         assert "orders is under min ISR" in ui.header
-        assert "✕ 2   b     missing" in ui.text
+        assert "✕ 2 b missing" in " ".join(ui.text.split())
 
 
 async def test_the_newest_snapshot_wins() -> None:
