@@ -27,9 +27,9 @@ from ktui.adapters.client.types import OffsetSpec, TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConfigError, GuardError
+from ktui.adapters.common.formats import format_size
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
-from ktui.adapters.parsing.sizes import format_size
 from ktui.adapters.parsing.timestamps import iso_utc
 from ktui.adapters.records.reading.budget import BandwidthLimiter
 from ktui.frozen import frozen

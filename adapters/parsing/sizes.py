@@ -6,7 +6,6 @@ import re
 from decimal import Decimal
 from typing import Final
 
-from ktui.adapters.common.formats import format_size as format_size
 from ktui.adapters.parsing.durations import collapse_whitespace
 
 _SIZE: Final = re.compile(

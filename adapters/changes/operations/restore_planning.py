@@ -37,8 +37,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import AuthorizationError, RequestError
-from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.sizes import format_size
+from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 
 _CREATE: Final = CreateTopicOperation()

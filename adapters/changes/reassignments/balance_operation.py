@@ -25,8 +25,7 @@ from ktui.adapters.changes.reassignments.batched.outcome import interruption_tex
 from ktui.adapters.changes.reassignments.broker_rates import ExistingRates, format_rate, lowest_rate
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import NothingToDoError
-from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.sizes import format_size
+from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.placement.model import Move
 
 BALANCE_PERMISSIONS: Final = (

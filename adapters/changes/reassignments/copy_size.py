@@ -13,7 +13,7 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.parsing.sizes import format_size
+from ktui.adapters.common.formats import format_size
 from ktui.adapters.placement.model import Replicas
 
 _MAX_LISTED_BROKERS: Final = 5

@@ -10,8 +10,7 @@ from ktui.adapters.backups.retention import cleanup_policies, config_limit, rete
 from ktui.adapters.backups.verification import VerifiedBackup
 from ktui.adapters.changes.restores.request import CREATE_TIME, LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
 from ktui.adapters.changes.topics.configs import humanize_config_value
-from ktui.adapters.common.formats import counted
-from ktui.adapters.parsing.sizes import format_size
+from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import batch_size, fits_compressed
 from ktui.adapters.records.writing.timestamp_limits import TimestampLimits

@@ -10,8 +10,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.changes.reassignments.batched.disks import DiskReadings
 from ktui.adapters.changes.reassignments.batched.journal import RESUME_COMMAND, MoveJournal
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.formats import counted, format_throughput
-from ktui.adapters.parsing.sizes import format_size
+from ktui.adapters.common.formats import counted, format_size, format_throughput
 from ktui.adapters.placement.model import Move
 
 WINDOW_S: Final = 60.0
