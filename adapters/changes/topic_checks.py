@@ -9,8 +9,8 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common import formats
 from ktui.adapters.common.errors import AuthorizationError, RequestError
-from ktui.adapters.common.formats import counted
 
 _PROPAGATION_WAIT: Final = WaitPolicy(wait_s=10.0)
 """The wait for all brokers to learn of a new topic, which takes longer just after a controller change."""
@@ -87,4 +87,5 @@ def format_topic_id(topic: TopicDescription) -> str:
 
 def format_count(number: int, noun: str) -> str:
     """Format a number with a singular or plural noun, such as `1 partition` or `1,200 partitions`."""
-    return counted(number, noun)
+    # Importing `counted` here would hide this function's released name, which has other parameters.
+    return formats.counted(number, noun)
