@@ -27,6 +27,7 @@ AFTER_MARKER: Final = "-cp"
 
 _PROC: Final = Path("/proc")
 _POLL_INTERVAL_S: Final = 0.02
+_RESET_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGPIPE)
 
 
 class ProcessState(Enum):
@@ -47,21 +48,46 @@ class _ProcessInfo:
 
 def spawn(command: list[str], log: Path, environment: Mapping[str, str]) -> ProcessIdentity:
     """Start a process in its own session, with no input, and with its output appended to `log`."""
-    flags = os.O_WRONLY | os.O_CREAT | os.O_APPEND
-    pid = os.posix_spawn(
-        command[0],
-        command,
-        environment,
-        file_actions=[
-            (os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
-            (os.POSIX_SPAWN_OPEN, 1, str(log), flags, 0o600),
-            (os.POSIX_SPAWN_DUP2, 1, 2),
-        ],
-        setsid=True,
-        setsigmask=(),
-        setsigdef=(signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGPIPE),
-    )
+    output = os.open(log, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
+    try:
+        pid = os.posix_spawn(
+            command[0],
+            command,
+            environment,
+            file_actions=[
+                (os.POSIX_SPAWN_DUP2, output, 1),
+                (os.POSIX_SPAWN_DUP2, 1, 2),
+                (os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
+            ],
+            setsid=True,
+            setsigmask=(),
+            setsigdef=_RESET_SIGNALS,
+        )
+    except NotImplementedError:  # A Python built for glibc before 2.26, such as conda's, lacks `setsid`.
+        pid = _fork_and_exec(command, output, environment)
+    finally:
+        os.close(output)
     return identify(pid) or ProcessIdentity(pid=pid, started="ended at once")
+
+
+def _fork_and_exec(command: list[str], output: int, environment: Mapping[str, str]) -> int:
+    child = subprocess.Popen(
+        command,
+        stdin=subprocess.DEVNULL,
+        stdout=output,
+        stderr=output,
+        env=environment,
+        start_new_session=True,
+        preexec_fn=_reset_signals,
+    )
+    child.returncode = 0  # `process_state` reaps the child, so Popen must not wait for it or warn about it.
+    return child.pid
+
+
+def _reset_signals() -> None:
+    for number in _RESET_SIGNALS:
+        signal.signal(number, signal.SIG_DFL)
+    signal.pthread_sigmask(signal.SIG_SETMASK, ())
 
 
 def identify(pid: int) -> ProcessIdentity | None:

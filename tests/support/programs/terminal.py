@@ -13,6 +13,7 @@ import termios
 import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from types import TracebackType
 from typing import Final, Self
@@ -349,12 +350,21 @@ def _spawn(command: Sequence[str], tty: str, environment: Mapping[str, str], std
         opened.append((os.POSIX_SPAWN_DUP2, 1, 0))
     else:
         opened.append((os.POSIX_SPAWN_OPEN, 0, stdin, os.O_RDONLY, 0))
-    return os.posix_spawn(
-        command[0],
-        list(command),
-        dict(environment),
-        file_actions=opened,
-        setsid=True,
-        setsigmask=(),
-        setsigdef=(signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGPIPE),
-    )
+    signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGPIPE)
+    spawn = partial(os.posix_spawn, file_actions=opened, setsigmask=(), setsigdef=signals)
+    try:
+        return spawn(command[0], list(command), dict(environment), setsid=True)
+    except NotImplementedError:  # Portable Linux builds of Python, such as conda's, lack `setsid`.
+        wrapper = [sys.executable, "-I", "-S", "-c", _NEW_SESSION, *command]
+        return spawn(wrapper[0], wrapper, dict(environment))
+
+
+_NEW_SESSION: Final = """
+import fcntl, os, signal, sys, termios
+os.setsid()
+fcntl.ioctl(1, termios.TIOCSCTTY, 0)
+signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+# Python adds LC_CTYPE to os.environ in the C locale.
+entries = open("/proc/self/environ", "rb").read().split(bytes(1))[:-1]
+os.execve(sys.argv[1], sys.argv[1:], dict(entry.split(b"=", 1) for entry in entries))
+"""

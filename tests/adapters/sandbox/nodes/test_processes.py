@@ -8,6 +8,7 @@ import sys
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -19,8 +20,14 @@ from tests.support.patience import PROCESS_PATIENCE_S
 SLEEPER = "import sys, time; print('up', flush=True); time.sleep(600)"
 
 
+@pytest.fixture(params=["native", "without-setsid"])
+def each_python_build(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    if request.param == "without-setsid":
+        monkeypatch.setattr(os, "posix_spawn", Mock(side_effect=NotImplementedError))
+
+
 @pytest.fixture
-def sleeper(tmp_path: Path) -> Iterator[ProcessIdentity]:
+def sleeper(tmp_path: Path, each_python_build: None) -> Iterator[ProcessIdentity]:
     marked = [f"{MARKER}{tmp_path / 'a folder'}", AFTER_MARKER, "jars"]
     command = [sys.executable, "-c", SLEEPER, *marked]
     process = processes.spawn(command, tmp_path / "log", dict(os.environ))
@@ -61,6 +68,22 @@ def test_servers_are_found_by_the_folder_on_their_command_line(
 
 def test_it_has_a_session_of_its_own(sleeper: ProcessIdentity) -> None:
     assert os.getsid(sleeper.pid) == sleeper.pid
+
+
+@pytest.mark.usefixtures("each_python_build")
+def test_a_signal_that_the_parent_ignores_and_blocks_still_stops_the_child(tmp_path: Path) -> None:
+    handler = signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    mask = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+    try:
+        child = processes.spawn([sys.executable, "-c", SLEEPER], tmp_path / "log", dict(os.environ))
+    finally:
+        signal.signal(signal.SIGTERM, handler)
+        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+    try:
+        processes.send_signal(child, signal.SIGTERM)
+        assert processes.wait_until_gone(child, PROCESS_PATIENCE_S)
+    finally:
+        processes.kill(child)
 
 
 def test_no_process_is_gone() -> None:
