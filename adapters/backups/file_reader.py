@@ -14,6 +14,7 @@ from msgspec import json
 
 from ktui.adapters.backups.file_format import MAX_LINE_BYTES, TRAILER_START, StoredRecord
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import format_limit
 
 _BLOCK_BYTES: Final = 2 << 20
 _GZIP_MAGIC: Final = b"\x1f\x8b"
@@ -84,7 +85,9 @@ def _complete_line(path: Path, stream: io.BufferedIOBase, data: bytes) -> bytes:
     while not parts[-1].endswith(b"\n") and (part := stream.readline(_BLOCK_BYTES)):
         length += len(part)
         if length > MAX_LINE_BYTES:
-            raise DamagedBackupError(path, f"a line is longer than the limit of {MAX_LINE_BYTES >> 20} MiB")
+            raise DamagedBackupError(
+                path, f"a line is longer than the limit of {format_limit(MAX_LINE_BYTES)}"
+            )
         parts.append(part)
     return b"".join(parts)
 

@@ -29,6 +29,7 @@ from ktui.adapters.backups.file_format import (
 from ktui.adapters.client.batches.compiled_reader import RawRecord
 from ktui.adapters.common.atomic_file import rename_to_new
 from ktui.adapters.common.errors import NotSupportedError
+from ktui.adapters.common.formats import format_limit
 
 RESERVED_BYTES: Final = 64 << 20
 """The space that a backup leaves free, because a broker may share the disk."""
@@ -99,7 +100,9 @@ class BackupWriter:
 
     def _flush(self) -> None:
         if shutil.disk_usage(self._temporary).free < self._reserved_bytes:
-            raise OSError(errno.ENOSPC, f"less than {self._reserved_bytes >> 20} MiB of disk space is left")
+            raise OSError(
+                errno.ENOSPC, f"less than {format_limit(self._reserved_bytes)} of disk space is left"
+            )
         self._checksum.update(self._buffer)
         self._file.write(self._gzip.compress(self._buffer))
         self._buffer.clear()
@@ -112,5 +115,5 @@ def _stored_header(name: str, value: bytes | None) -> tuple[str | Binary, str | 
 def _within_limit(line: bytes, content: str) -> bytes:
     """Return the line, or raise NotSupportedError if a restore would refuse it."""
     if len(line) >= MAX_LINE_BYTES:
-        raise NotSupportedError(f"{content} exceeds the limit of {MAX_LINE_BYTES >> 20} MiB per line")
+        raise NotSupportedError(f"{content} exceeds the limit of {format_limit(MAX_LINE_BYTES)} per line")
     return line

@@ -10,7 +10,8 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 _SIZE_UNITS: Final = ("KiB", "MiB", "GiB", "TiB", "PiB", "EiB")
-_RATE_UNITS: Final = ("B/s", "kB/s", "MB/s", "GB/s", "TB/s")
+_DECIMAL_UNITS: Final = ("B", "kB", "MB", "GB", "TB")
+_ROUNDS_TO_1000: Final = 999.5
 
 
 def plural(count: int, one: str, many: str | None = None) -> str:
@@ -62,22 +63,28 @@ def format_size(count: int, *, is_short: bool = False) -> str:
 
 
 def format_limit(count: int) -> str:
-    """Format a size limit in the units in which it was set, such as `64 MiB` or `1 GB`."""
-    if count % 1000 == 0 and count % (1 << 20):
-        return format_throughput(count, is_exact=True).removesuffix("/s")
-    return format_size(count).replace(".0 ", " ")
+    """Format a size limit without rounding, in the unit that needs fewer digits, such as `64 MiB` or `1 GB`."""
+    if count < 1000:
+        return counted(count, "byte")
+    forms = (
+        _scale(count / 1024, 1024, _SIZE_UNITS, below=1024),
+        _scale(count, 1000, _DECIMAL_UNITS, below=1000),
+    )
+    return min((f"{scaled:.15g} {unit}" for scaled, unit in forms), key=len)
 
 
 def format_throughput(bytes_per_s: float, *, is_exact: bool = False) -> str:
     """Format a byte rate, such as `1.9 MB/s`. A configured rate should be exact, as in `1.048576 MB/s`."""
-    scaled, unit = _scale(bytes_per_s, 1000, _RATE_UNITS)
-    return f"{scaled if is_exact else round(scaled, 1 if scaled < 100 else 0):,.12g} {unit}"
+    scaled, unit = _scale(bytes_per_s, 1000, _DECIMAL_UNITS, below=1000 if is_exact else _ROUNDS_TO_1000)
+    return f"{scaled if is_exact else round(scaled, 1 if scaled < 100 else 0):,.12g} {unit}/s"
 
 
-def _scale(value: float, base: int, units: Sequence[str]) -> tuple[float, str]:
-    """Convert a value from the first of the units to one in which it has at most three digits."""
+def _scale(
+    value: float, base: int, units: Sequence[str], *, below: float = _ROUNDS_TO_1000
+) -> tuple[float, str]:
+    """Convert a value from the first of the units to the smallest in which it is less than `below`."""
     for unit in units[:-1]:
-        if value < 999.5:
+        if value < below:
             return value, unit
         value /= base
     return value, units[-1]

@@ -6,10 +6,11 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import name_brokers
 from ktui.adapters.latency.diagnosis import unchecked_causes
 from ktui.adapters.latency.model import Activity, BrokerLatency, Cause, Doubt
 from ktui.adapters.rates.request_counters import Phase
-from ktui.tui.text.formats import age, first_few, ids
+from ktui.tui.text.formats import age, first_few
 from ktui.tui.text.sanitise import safe
 
 PHASE_TITLES: Final = {
@@ -67,7 +68,7 @@ def status_text(latency: BrokerLatency) -> str:
 def slow_brokers_text(latencies: Iterable[BrokerLatency]) -> str:
     """Name the slow brokers, or return an empty string if there are none."""
     slow = [each.broker for each in latencies if each.is_slow]
-    return f"{_name_brokers(slow)} {'is' if len(slow) == 1 else 'are'} slow" if slow else ""
+    return f"{name_brokers(slow)} {'is' if len(slow) == 1 else 'are'} slow" if slow else ""
 
 
 def verdict_text(latency: BrokerLatency) -> str:
@@ -116,7 +117,7 @@ def explain_cause(cause: Cause, latency: BrokerLatency) -> str:
                 f"{phase_text(activity, Phase.REMOTE)}. Check its disks, network and num.replica.fetchers."
             )
         case Cause.WAITS_FOR_FOLLOWERS:
-            suspects = f", probably for {_name_brokers(latency.waits_for)}" if latency.waits_for else ""
+            suspects = f", probably for {name_brokers(latency.waits_for)}" if latency.waits_for else ""
             return f"Its writes wait {phase_text(activity, Phase.REMOTE)} for followers{suspects}."
         case Cause.THROTTLED:
             clients = first_few([*map(safe, activity.throttled_clients)], _MAX_NAMES) or "some clients"
@@ -148,7 +149,7 @@ def not_checked(latencies: Iterable[BrokerLatency]) -> list[str]:
     for latency in latencies:
         for gap in _gaps(latency):
             brokers[gap].append(latency.broker)
-    return [f"{what} on {_name_brokers(affected)}: {reason}" for (what, reason), affected in brokers.items()]
+    return [f"{what} on {name_brokers(affected)}: {reason}" for (what, reason), affected in brokers.items()]
 
 
 def _gaps(latency: BrokerLatency) -> Iterator[tuple[str, str]]:
@@ -187,7 +188,3 @@ def describe_wait(wait_s: float) -> str:
     if not wait_s:
         return "A scrape is running"
     return f"The next scrape is in {age(wait_s)}: ktui keeps an endpoint busy for at most a tenth of the time"
-
-
-def _name_brokers(brokers: Sequence[int]) -> str:
-    return f"{'broker' if len(brokers) == 1 else 'brokers'} {ids(brokers)}"

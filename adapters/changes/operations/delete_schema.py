@@ -23,6 +23,7 @@ from ktui.adapters.changes.schemas.schema_operation import (
     subject_modified_error,
 )
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common.formats import plural
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.adapters.records.decoding.registry_client import RegistryEndpointError, RegistryNotFoundError
@@ -167,7 +168,6 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         )
         if referrer is UNKNOWN:
             warnings.append("The registry did not report whether other schemas reference this schema.")
-        plural = "s" if len(versions) > 1 else ""
         return PlanDraft(
             replace(change, numbers=versions),
             request=f"DELETE /subjects/{change.subject}{'?permanent=true' if change.for_good else ''}",
@@ -175,7 +175,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             undo="not possible."
             if change.for_good
             else "Register the same schema again. It will get the same ID.",
-            facts=(f"{change.subject}   version{plural} {format_ranges(versions)}",),
+            facts=(f"{change.subject}   {plural(len(versions), 'version')} {format_ranges(versions)}",),
             warnings=tuple(warnings),
         )
 

@@ -16,6 +16,7 @@ from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.groups.history.generations import build_generations
 from ktui.adapters.groups.history.log_scan import LogScan
@@ -115,9 +116,7 @@ class _BackwardReader:
         scan, start = self._scan, self._location.start
         while scan.position > start and (scan.whole_from is None or scan.whole_from > since_ms):
             if self._bytes >= self._limits.most_bytes:
-                self._reason = (
-                    f"only the newest {self._limits.most_bytes / (1 << 20):g} MiB of the log were read"
-                )
+                self._reason = f"only the newest {format_limit(self._limits.most_bytes)} of the log were read"
                 return
             end, before = scan.position, self._bytes
             wanted = min(_FETCH_BYTES, self._limits.most_bytes - before)

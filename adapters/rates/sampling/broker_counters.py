@@ -20,6 +20,7 @@ from urllib.parse import urlsplit
 from ktui.adapters.cluster.model import ClusterSnapshot, broker_location
 from ktui.adapters.common.daemon_thread import start
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, ProtocolError
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.polling.poller import Poller, PollState
@@ -177,7 +178,7 @@ def _request_text(url: str, via: Tunnel | None, credentials: Secret | None, jolo
             raise CredentialsRejectedError(make_error) from None
         raise make_error() from None
     if len(data) > MAX_RESPONSE_BYTES:
-        raise ProtocolError(f"{url}: the response is larger than {MAX_RESPONSE_BYTES // 1_000_000} MB")
+        raise ProtocolError(f"{url}: the response is larger than {format_limit(MAX_RESPONSE_BYTES)}")
     return data.decode(errors="replace")
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.recordings.directories.files import list_recordings
 from ktui.adapters.recordings.documents import DataLossStep, Step
 from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FRAME_HEADER_BYTES, parse_frame_header
@@ -73,9 +74,8 @@ class DirectoryTape:
         for path, recording in self._open_recordings.items():
             self._record_damage(path, recording)
         messages = [self._corruption[path] for path in sorted(self._corruption)]
-        more = (
-            [f"{len(messages) - _MAX_LISTED_FILES} more files"] if len(messages) > _MAX_LISTED_FILES else []
-        )
+        omitted = len(messages) - _MAX_LISTED_FILES
+        more = [counted(omitted, "more file")] if omitted > 0 else []
         return "; ".join(messages[:_MAX_LISTED_FILES] + more) or None
 
     @property

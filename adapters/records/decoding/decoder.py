@@ -16,6 +16,7 @@ from ktui.adapters.common.data_formats import (
     RecordFormats,
 )
 from ktui.adapters.common.decoded_text import NULL, DecodedText, RecordPart, SchemaReader, TextForm
+from ktui.adapters.common.formats import format_limit
 from ktui.adapters.common.masking import MASK, NO_MASKS, Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.schema_ids import PREFIX, schema_id
@@ -252,7 +253,7 @@ class Decoder:
         if isinstance(found, UnavailableSchema):
             return _read_with_note(data, found.reason, most)
         if len(data) > self.max_bytes:
-            note = f"too large to decode with schema {reference.schema} (over {self.max_bytes >> 20} MiB)"
+            note = f"too large to decode with schema {reference.schema} (over {format_limit(self.max_bytes)})"
             return _read_with_note(data, note, most)
         reader = self._get_reader(found)
         if isinstance(reader, str):

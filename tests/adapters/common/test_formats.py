@@ -34,3 +34,13 @@ def test_lists_count_the_names_that_they_omit():
     assert [first_few("ab", 2), first_few("a" * 1002, 2)] == ["a, b", "a, a and 1,000 more"]
     assert [name_brokers([1]), name_brokers([1, 2, 3])] == ["broker 1", "brokers 1, 2 and 3"]
     assert name_brokers(range(10)).endswith("6, 7 and 2 more")
+
+
+@pytest.mark.parametrize("text", ["1000 MiB", "1.25 GiB", "1.234567 MB", "999.9 MB", "1 kB", "12 bytes"])
+def test_a_limit_is_not_rounded(text):
+    assert format_limit(parse_size_bytes(text)) == text
+
+
+def test_only_a_rounded_rate_moves_up_to_the_next_unit():
+    assert format_throughput(999_900, is_exact=True) == "999.9 kB/s"
+    assert format_throughput(999_900) == "1 MB/s"

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.records.decoding.registry_client import PROTOBUF
 from ktui.adapters.schemas.difference import FieldChange
 from ktui.adapters.schemas.subject_cache import SchemaVersionDetails
 from ktui.adapters.schemas.subjects import SchemaSubject, format_ranges
 from ktui.tui.cells.values import text_cell
-from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.tail.json_colours import highlight_json
@@ -119,4 +119,4 @@ def _schema_text_lines(text: str, *, is_json: bool) -> Iterator[Line]:
     for line in lines[:MAX_SCHEMA_LINES]:
         yield (_INDENT, *(highlight_json(line) if is_json else (TextRun(safe(line)),)))
     if len(lines) > MAX_SCHEMA_LINES:
-        yield (_INDENT, TextRun(f"and {number(len(lines) - MAX_SCHEMA_LINES)} more lines", Tone.MUTED))
+        yield (_INDENT, TextRun(f"and {counted(len(lines) - MAX_SCHEMA_LINES, 'more line')}", Tone.MUTED))

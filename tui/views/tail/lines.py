@@ -436,8 +436,8 @@ def format_read_rate(counts: TailCounts, budget: int | None) -> str:
 
 
 def megabytes(value: int) -> str:
-    """Format a number of bytes as megabytes, with three significant digits and no unit."""
-    return f"{value / 1e6:.3g}"
+    """Format a number of bytes as megabytes, with four significant digits and no unit."""
+    return f"{value / 1e6:.4g}"
 
 
 def rate_limit_message(budget: int | None) -> str:

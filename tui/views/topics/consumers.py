@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import and_more
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
@@ -137,7 +138,7 @@ class ConsumerIndex:
             )
             runs.append(TextRun(label, tone, is_spare=True))
         omitted = len(consumers) - MAX_NAMES
-        return (*runs, TextRun(f" and {omitted:,} more")) if omitted > 0 else tuple(runs)
+        return (*runs, TextRun(and_more(omitted))) if omitted > 0 else tuple(runs)
 
 
 def _consumer_sort_key(consumer: TopicConsumer) -> tuple[int, str]:

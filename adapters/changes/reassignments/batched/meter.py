@@ -117,7 +117,7 @@ class ProgressMeter:
         return ", ".join(parts)
 
     def forecast(self, *, is_blocked: bool = False) -> str:
-        """Return the rate and the time left, such as `20.0 MiB/s, about 3 min left`.
+        """Return the rate and the time left, such as `20 MB/s, about 3 min left`.
 
         With `is_blocked`, some move waits for something other than its bytes, so the time left is unknown.
         """

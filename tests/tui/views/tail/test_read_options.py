@@ -3,6 +3,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.tui.actions.command import CommandError
+from ktui.tui.views.tail.lines import rate_limit_message
 from ktui.tui.views.tail.read_options import parse_rate_limit
 
 
@@ -18,3 +19,8 @@ def test_a_budget_is_in_megabytes_unless_a_unit_is_given(text: str, budget: int 
 def test_no_budgets(text: str) -> None:
     with pytest.raises(CommandError, match=":rate-limit accepts a rate from"):
         parse_rate_limit(text)
+
+
+@pytest.mark.parametrize("text", ["0.1", "20", "999.5", "1000"])
+def test_a_rate_limit_is_confirmed_as_it_was_typed(text: str) -> None:
+    assert f" {text} MB/s" in rate_limit_message(parse_rate_limit(text))
