@@ -237,6 +237,15 @@ def test_a_renamed_field_keeps_its_keyword_and_its_attribute() -> None:
     assert Command("a", "", "a", "", HelpGroup.SCREENS, words=("b",)).display_name == ":b"
 
 
+def test_a_subclass_can_redeclare_a_renamed_field() -> None:
+    @frozen
+    class Preselected(Selection):
+        thing: str = "default"
+
+    assert (Preselected().resource, Preselected(thing="a").resource) == ("default", "a")
+    assert replace(Preselected(thing="a"), is_marked=True).thing == "a"
+
+
 def test_an_operation_can_set_its_class_attributes_under_their_released_names() -> None:
     class Custom(Operation):
         uses, typed_again, can_be_tried = ("use",), ("NAME", "help"), True

@@ -83,7 +83,12 @@ def _compile_init(cls: type[Any]) -> Callable[..., None]:
     exec(f"def __init__({', '.join(['self', *arguments])}):\n {body}", namespace)
     initialiser: Callable[..., None] = namespace["__init__"]
     initialiser.__qualname__ = f"{cls.__qualname__}.__init__"
-    aliases = getattr(cls, "_field_aliases", None)
+    # A subclass that redeclares a field under its old name has a parameter of that name.
+    aliases = {
+        old: new
+        for old, new in getattr(cls, "_field_aliases", {}).items()
+        if old not in cls.__dataclass_fields__
+    }
     return _accept_old_keywords(initialiser, aliases) if aliases else initialiser
 
 
