@@ -18,7 +18,9 @@ def _keyboard_order(screen: Screen) -> tuple[bool, bool, str]:
 SCREENS: Final = tuple(sorted((screen for kind in KINDS for screen in kind.screens), key=_keyboard_order))
 """All screens, with the numbered ones first in keyboard order."""
 BY_NAME: Final = {screen.name: screen for screen in SCREENS}
-BY_WORD: Final = BY_NAME | {screen.word: screen for screen in SCREENS if screen.word}
-"""The screens by their names and by the words that the console shows for them."""
+BY_WORD: Final = BY_NAME | {
+    word: screen for screen in SCREENS for word in (screen.word, *screen.words) if word
+}
+"""The screens by their names and by the words that open them in the console."""
 NUMBERED: Final = tuple(screen for screen in SCREENS if screen.key.isdigit())
 SCREEN_COMMANDS: Final = tuple(screen.command for screen in SCREENS if screen.help)

@@ -21,12 +21,12 @@ from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, CommandGroup, w
 from ktui.tui.cli.metrics_option import metrics_option
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
 from ktui.tui.cli.repeated_options import FORWARDED_ARG_COUNT, ROOT_ARGUMENTS
-from ktui.tui.cli.screens import SCREENS
+from ktui.tui.cli.screens import SCREENS, SYNONYMS
 
 _CONSOLE_OPTIONS: Final = (
     click.option(
         "--screen",
-        type=click.Choice(SCREENS),
+        type=click.Choice((*SCREENS, *SYNONYMS)),
         metavar="NAME",
         help=f"Start on this screen: {', '.join(SCREENS)}.",
     ),

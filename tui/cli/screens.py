@@ -13,6 +13,18 @@ SCREENS: Final = (
     "review", "chart", "reassignments", "moves", "safe-to-stop", "may-stop", "latency", "upgrade", "acls", "users",
     "quotas", "schemas", "dlq", "transactions",
 )  # fmt: skip
+SYNONYMS: Final = (
+    "urp",
+    "lag",
+    "records",
+    "controllers",
+    "unused",
+    "acl",
+    "schema",
+    "subjects",
+    "dead-letters",
+)
+"""The other words that open these screens in the console."""
 RECORDED: Final = (
     "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "quorum", "connectors", "chart",
     "latency",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.paths import parse_location
 from ktui.tui.actions.screens import SCREENS as CATALOGUE
-from ktui.tui.cli.screens import RECORDED, SCREENS
+from ktui.tui.cli.screens import RECORDED, SCREENS, SYNONYMS
 from ktui.tui.console.settings import ConsoleSettings
 
 TOP_LEVEL = [screen for screen in CATALOGUE if screen.help and not screen.argument.is_required]
@@ -13,10 +13,12 @@ TOP_LEVEL = [screen for screen in CATALOGUE if screen.help and not screen.argume
 
 def test_the_console_accepts_every_top_level_screen() -> None:
     assert list(SCREENS) == [name for screen in TOP_LEVEL for name in (screen.word, screen.name) if name]
+    assert list(SYNONYMS) == [word for screen in TOP_LEVEL for word in screen.words]
 
 
 def test_a_screen_opens_under_the_name_that_the_console_shows() -> None:
     assert ConsoleSettings("test", first_screen="reassignments").initial_location == Location("moves")
+    assert ConsoleSettings("test", first_screen="records").initial_location == Location("tail")
     assert parse_location("/reassignments") == Location("moves")
 
 
