@@ -75,10 +75,12 @@ def statements(node: ast.AST) -> Iterator[ast.AST]:
 
 
 OLD_TERMS = re.compile(
-    r"(^|_)(anew|answering|asked|glance|judgement|picture|pulse|remark|rights|say|sentence|sightings?|standing|story"
-    r"|stretch(es)?|tells?|thing|told|troubles?|undone)(_|$)"
+    r"(^|_)(anew|answering|asked|glance|judgement|news|picture|pulse|remark|rights|say|sentence|sightings?"
+    r"|standing|story|stretch(es)?|surroundings|tells?|thing|told|troubles?|undone)(_|$)"
 )
 """Words that only released names still use."""
+STORED_FIELDS = {"are_told"}
+"""Fields of private classes whose names are part of the recording format."""
 
 
 def old_terms(node: ast.AST) -> list[str]:
@@ -86,10 +88,12 @@ def old_terms(node: ast.AST) -> list[str]:
     names = []
     if isinstance(node, FUNCTIONS) and re.match("_[a-z]", node.name):
         names = [node.name, *(argument.arg for argument in (*node.args.args, *node.args.kwonlyargs))]
+    elif isinstance(node, ast.ClassDef) and node.name.startswith("_"):
+        names = [ast.unparse(field.target) for field in node.body if isinstance(field, ast.AnnAssign)]
     elif isinstance(node, ast.Assign | ast.AnnAssign):
         targets = node.targets if isinstance(node, ast.Assign) else [node.target]
         names = [target.attr for target in targets if getattr(target, "attr", "").startswith("_")]
-    return [name for name in names if OLD_TERMS.search(name)]
+    return [name for name in names if OLD_TERMS.search(name) and name not in STORED_FIELDS]
 
 
 class Outline(NamedTuple):

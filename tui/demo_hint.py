@@ -14,7 +14,7 @@ from ktui.widgets.text.cells import Line, TextRun, Tone, line
 class _Tip(NamedTuple):
     """What has happened, the screen that shows it, and what the user will find there and behind its first row."""
 
-    news: str
+    headline: str
     screen: str
     purpose: str
     details: str
@@ -32,8 +32,8 @@ _TIPS: Final = {
     ProblemKind.GROUP_STUCK: _Tip(
         "A consumer group is stuck.", ScreenName.GROUPS, "to see its lag", "for its partitions"
     ),
-    ProblemKind.BROKER_MISSING: _OTHER._replace(news="A broker is down."),
-    ProblemKind.BROKER_FENCED: _OTHER._replace(news="A broker is down."),
+    ProblemKind.BROKER_MISSING: _OTHER._replace(headline="A broker is down."),
+    ProblemKind.BROKER_FENCED: _OTHER._replace(headline="A broker is down."),
 }
 """The tip for each kind of problem, latest in the recording first."""
 _FIELD_FILTERS: Final = {
@@ -74,7 +74,7 @@ def _advice(state: ConsoleState, pages: PageStack) -> Line:
     key, purpose = (
         ("enter", tip.details) if pages.here.screen == tip.screen else (state.key(tip.screen), tip.purpose)
     )
-    return line(f"{tip.news} Press ", *_press(key, f"{purpose}."))
+    return line(f"{tip.headline} Press ", *_press(key, f"{purpose}."))
 
 
 def _records_advice(state: ConsoleState, subject: str) -> Line:

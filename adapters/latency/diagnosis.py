@@ -66,10 +66,10 @@ def _judge(latency: BrokerLatency, peers: Sequence[BrokerLatency]) -> BrokerLate
     is_blamed_for = dict.fromkeys(_exhausted_resources(activity, stalls=stalls), True)
     if response and stalls and not is_blamed_for:
         delays = [peer.response.delay_ms for peer in peers if peer.response]
-        is_blamed_for[Cause.STALLS] = bool(delays) and _stands_out(response.delay_ms, delays)
+        is_blamed_for[Cause.STALLS] = bool(delays) and _is_outlier(response.delay_ms, delays)
     if (local_ms := _phase_ms(activity, Phase.LOCAL) or 0) >= SLOW_MS:
         others = [ms for peer in peers if (ms := _phase_ms(peer.activity, Phase.LOCAL)) is not None]
-        is_blamed_for[Cause.SLOW_LOCAL] = _stands_out(local_ms, others) if others else not peers
+        is_blamed_for[Cause.SLOW_LOCAL] = _is_outlier(local_ms, others) if others else not peers
     is_throttled = (activity.throttle_ms or 0) >= 1 or activity.throttled_clients
     latency = replace(latency, causes=(*is_blamed_for, *([Cause.THROTTLED] if is_throttled else ())))
     if any(is_blamed_for.values()):
@@ -150,7 +150,7 @@ def _blame_shared_follower(
     own_ms = _phase_ms(suspect.activity, Phase.REMOTE)
     if own_ms is None:
         suspect = replace(suspect, is_slow=None, doubt=suspect.doubt or Doubt.SUSPECTED_FOLLOWER)
-    elif all(_stands_out(_phase_ms(each.activity, Phase.REMOTE) or 0, [own_ms]) for each in leaders.values()):
+    elif all(_is_outlier(_phase_ms(each.activity, Phase.REMOTE) or 0, [own_ms]) for each in leaders.values()):
         suspect = replace(suspect, is_slow=True, doubt=None, causes=(Cause.SLOW_FOLLOWER, *suspect.causes))
     else:
         return {}
@@ -174,5 +174,5 @@ def _phase_ms(activity: Activity | None, phase: Phase) -> float | None:
     return activity.produce_ms.get(phase)
 
 
-def _stands_out(ms: float, peers_ms: Sequence[float]) -> bool:
+def _is_outlier(ms: float, peers_ms: Sequence[float]) -> bool:
     return ms >= _PEER_FACTOR * sorted(peers_ms)[(len(peers_ms) - 1) // 2]

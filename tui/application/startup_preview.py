@@ -52,7 +52,7 @@ class StartupPreview:
         """Set up the preview. `has_topics` means that the console opens on the topic list, so the list is drawn
         below the header.
         """
-        self._surroundings = surroundings
+        self._header_context = surroundings
         self._columns, self._rows = size
         self._has_topics = has_topics
         self._has_colours = has_colours
@@ -76,7 +76,7 @@ class StartupPreview:
         """Yield the header line and, if enabled, the topic list."""
         snapshot = state.snapshot
         surroundings = replace(
-            self._surroundings, verdict=health_verdict(snapshot, state.problems, now=snapshot.taken_at)
+            self._header_context, verdict=health_verdict(snapshot, state.problems, now=snapshot.taken_at)
         )
         yield arrange(header_segments(snapshot, surroundings), self._columns)
         if self._has_topics:

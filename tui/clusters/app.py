@@ -109,7 +109,7 @@ class ClusterListState:
     scroll: ScrollPosition = field(default_factory=ScrollPosition)
 
 
-class _News(Message):
+class _HealthChanged(Message):
     """A message that a cluster's health has changed."""
 
 
@@ -193,7 +193,7 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
         """Schedule a refresh of the list, unless one is pending. This is safe to call from any thread."""
         if not self._is_refresh_pending:
             self._is_refresh_pending = True
-            self.post_message(_News())
+            self.post_message(_HealthChanged())
 
     def tick(self) -> None:
         """Refresh the list if that is due. This is called once per second.
@@ -205,7 +205,7 @@ class ClustersApp(NotifyingApp, ThemedApp[NextAction]):
         ):
             self._refresh_summaries()
 
-    @on(_News)
+    @on(_HealthChanged)
     @on(ClusterBoard.Resized)
     def _refresh_summaries(self) -> None:
         """Collect the current summary of every cluster and redraw the list."""

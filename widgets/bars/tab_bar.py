@@ -37,18 +37,18 @@ class _TabFormat:
     gap: int
     is_short: bool = False
     has_title: bool = True
-    has_news: bool = True
+    has_badge: bool = True
 
 
 _TAB_FORMATS = (
     _TabFormat(1),
     _TabFormat(0),
-    _TabFormat(0, has_news=False),
+    _TabFormat(0, has_badge=False),
     _TabFormat(0, is_short=True),
-    _TabFormat(0, is_short=True, has_news=False),
+    _TabFormat(0, is_short=True, has_badge=False),
 )
 """The formats from most to least detailed. The first that fits is used."""
-_KEY_ONLY = _TabFormat(0, has_title=False, has_news=False)
+_KEY_ONLY = _TabFormat(0, has_title=False, has_badge=False)
 
 
 def arrange(tabs: Sequence[Tab], current: str | None, width: int) -> tuple[tuple[str, Line], ...]:
@@ -83,7 +83,7 @@ def _tab_runs(tab: Tab, is_current: bool, tab_format: _TabFormat) -> Iterator[Te
     yield TextRun(f" {tab.key}", key)
     if tab_format.has_title:
         yield TextRun(f" {title}", label)
-    if tab_format.has_news:
+    if tab_format.has_badge:
         yield TextRun(" ", Tone.CURRENT if is_current else Tone.NORMAL)
         if tab.news is not None:
             yield tab.news

@@ -188,7 +188,7 @@ async def test_a_program_is_asked_for_a_password_where_there_is_no_terminal(
         broker = Address(NAMES[0], stub.address.port)
         assert "Permission denied" in await refusal(there, broker)
         monkeypatch.setenv("SSH_ASKPASS", server.answering("open sesame"))
-        there.wish()
+        there.retry_now()
         (await reconnected(there, broker)).abort()
 
 

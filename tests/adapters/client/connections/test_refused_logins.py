@@ -106,12 +106,12 @@ async def test_whoever_asks_for_it_has_it_tried_once() -> None:
     async with cluster.reached_by(login("old")):
         await cluster.wait(30 * MINUTE, step_s=MINUTE)
         del cluster.refused[:]
-        cluster.pool.wish()
+        cluster.pool.retry_now()
         assert not any(await cluster.want())
         await cluster.wait(DAY, step_s=HOUR)
         assert len(cluster.refused) == 1
         cluster.password = "old"
-        cluster.pool.wish()
+        cluster.pool.retry_now()
         assert all(await cluster.want())
         assert cluster.pool.login_wait_s == 0
 
@@ -220,7 +220,7 @@ async def test_controllers_with_users_of_their_own_shut_nobody_out_of_the_broker
             await cluster.cut()
         assert len(cluster.refused) == 3
         cluster.unaware = set()
-        cluster.pool.wish()
+        cluster.pool.retry_now()
         assert all(await cluster.want())
 
 
@@ -289,7 +289,7 @@ async def test_a_secret_that_takes_long_to_read_is_waited_for_and_the_old_one_no
     cluster = Cluster("new", brokers=2)
     async with cluster.reached_by(replace(login("old"), reread=read, reread_starts_program=True)):
         assert not any(await cluster.want())
-        cluster.pool.wish()
+        cluster.pool.retry_now()
         link = cluster.pool.link(cluster.nodes[0].address, Lane.READ, timeout_s=0.3, is_urgent=True)
         with pytest.raises(ConnectError, match="still being reloaded"):
             await link.versions()
