@@ -34,7 +34,7 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, fit, fit_line, text_width
 
 _NUMBER_WIDTH: Final = 7
-_DISK_WIDTH: Final = 6
+_MIN_DISK_WIDTH: Final = 6
 _MAX_RACK_WIDTH: Final = 12
 _STATE_WIDTH: Final = len("up, controller ◆")
 _MIN_SPARK_WIDTH: Final = 4
@@ -52,6 +52,7 @@ class _Widths:
     rack: int
     state: int
     spark: int
+    disk: int
 
 
 def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
@@ -67,7 +68,7 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     brokers = snapshot.brokers
     if len(brokers) > rows:
         brokers = tuple(sorted(brokers, key=lambda broker: broker_health(snapshot, broker).is_up))[: rows - 1]
-    widths = _column_widths(brokers, width)
+    widths = _column_widths(snapshot, brokers, width)
     top = shared_scale_max(facts.rates, (broker.id for broker in brokers), max(0, widths.spark - 1))
     spare = rows - max(1, len(brokers)) - len(cluster_rows) - 1
     shown = [
@@ -83,7 +84,7 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         shown += cluster_rows[: max(0, rows - len(shown))]
     has_controller = any(row in shown for row in cluster_rows[:1])
     title = (TextRun("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
-    headings = f"leaders{'msg/s':>{_NUMBER_WIDTH}}{'disk':>{widths.spark + _DISK_WIDTH}}"
+    headings = f"leaders{'msg/s':>{_NUMBER_WIDTH}}{'disk':>{widths.spark + widths.disk}}"
     return Panel(title, (TextRun(headings, Tone.MUTED),), tuple(shown))
 
 
@@ -91,16 +92,18 @@ def _broker_location(broker: Broker) -> Location:
     return Location(ScreenName.BROKER, broker.id)
 
 
-def _column_widths(brokers: Sequence[Broker], width: int) -> _Widths:
+def _column_widths(snapshot: ClusterSnapshot, brokers: Sequence[Broker], width: int) -> _Widths:
     """Share the width among the columns. In a narrow box, the sparkline displaces the words of a healthy state."""
     id_width = 1 + max((len(str(broker.id)) for broker in brokers), default=1)
-    free = max(0, width - len("● ") - id_width - 2 * _NUMBER_WIDTH - _DISK_WIDTH)
+    longest_disk = max((len(_disk_usage(snapshot, broker).text) for broker in brokers), default=0)
+    disk = max(_MIN_DISK_WIDTH, longest_disk + 1)
+    free = max(0, width - len("● ") - id_width - 2 * _NUMBER_WIDTH - disk)
     longest_rack = max((text_width(safe(broker.rack or "")) for broker in brokers), default=0)
     rack = min(longest_rack + 2, _MAX_RACK_WIDTH, free // 2) if longest_rack else 0
     free -= rack
     state = _STATE_WIDTH if free >= _STATE_WIDTH + _MIN_SPARK_WIDTH else 1
     spark = min(_MAX_SPARK_WIDTH, free - state) if free - state >= _MIN_SPARK_WIDTH else 0
-    return _Widths(id_width, rack, free - spark, spark)
+    return _Widths(id_width, rack, free - spark, spark, disk)
 
 
 def _broker_line(
@@ -129,12 +132,13 @@ def _broker_line(
         if cells > 0
         else ""
     )
+    disk = _disk_usage(snapshot, broker)
     return (
         *name,
         *fit_line(state, widths.state),
         TextRun(f"{leaders:>{_NUMBER_WIDTH}}{per_s:>{_NUMBER_WIDTH}}"),
         TextRun(f"{spark:>{widths.spark}}", Tone.PAST),
-        _disk_usage(snapshot, broker),
+        TextRun(f"{disk.text:>{widths.disk}}", disk.tone),
     )
 
 
@@ -159,9 +163,9 @@ def _disk_usage(snapshot: ClusterSnapshot, broker: Broker) -> TextRun:
     disk = total_disk_space(snapshot.sizes.directories.get(broker.id))
     if disk is None or not disk.total:
         mark = missing_value_text(snapshot, LOG_DIRECTORIES, broker_location(broker.id))
-        return TextRun(f"{mark:>{_DISK_WIDTH}}", Tone.MUTED)
+        return TextRun(mark, Tone.MUTED)
     is_nearly_full = 1 - disk.usable / disk.total >= _NEARLY_FULL
-    return TextRun(f"{disk.used_percent:>{_DISK_WIDTH}}", Tone.WARN if is_nearly_full else Tone.NORMAL)
+    return TextRun(disk.used_percent, Tone.WARN if is_nearly_full else Tone.NORMAL)
 
 
 def _controller_lines(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:

@@ -238,12 +238,15 @@ def test_long_ids_keep_a_blank_before_the_rack() -> None:
     assert [line.split()[1:3] for line in shown[:3]] == [["1", "r1"], ["1001", "r1"], ["10001", "r1"]]
 
 
-def test_disks_one_may_not_ask_for() -> None:
+@pytest.mark.parametrize("width", [30, 36, 60, 78])
+def test_denied_disk_usage_keeps_a_gap_before_it(width: int) -> None:
     faults = tuple(
         ReadFailure("log dirs", f"broker {at}", "needs Describe on Cluster", NOW) for at in (1, 2, 3)
     )
-    shown = lines(broker_panel(facts(replace(small(), sizes=DiskSizes(), faults=faults)), 60, 5))
-    assert shown[0].endswith("denied")
+    denied = facts(replace(small(), sizes=DiskSizes(), faults=faults), rates=rates({1: (749.0,) * 30}))
+    row = plain(broker_panel(denied, width, 5).rows[0].line)
+    assert row.endswith(" denied")
+    assert len(row) == width
 
 
 @pytest.mark.parametrize(("trend", "said"), [(0.9, "lagging"), (-0.9, "catching up")])
