@@ -39,6 +39,11 @@ def format_create_command(change: CreateTopic, target: ConnectionConfig) -> str:
     return format_ktui_command(create_topic_args(change), target)
 
 
+def format_restore_command(backup: Path, target: ConnectionConfig) -> str:
+    """Return the command that plans the restore of a topic and its groups, including the connection options."""
+    return format_ktui_command(("topic", "restore", str(backup), "--all-groups"), target)
+
+
 def format_rollback_command(file: Path, target: ConnectionConfig, options: tuple[str, ...] = ()) -> str:
     """Return the command that plans a reassignment from a rollback file, including the connection options.
 

@@ -26,7 +26,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, OutcomeState, PlanDraft, TopicImpact
 from ktui.adapters.changes.refusals import AUTHORIZATION_ERROR_CODES, broker_message_suffix, refusal_error
-from ktui.adapters.changes.shell import format_create_command, format_ktui_command
+from ktui.adapters.changes.shell import format_create_command, format_restore_command
 from ktui.adapters.changes.topic_checks import format_topic_id, require_topic, topic_recreated_error
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import TopicDefinition
@@ -168,11 +168,10 @@ def _with_backup(
     assert isinstance(draft.change, DeleteTopic)
     assert draft.impact is not None
     backup, refusals = plan_backup(context, topic, directory, draft.impact.size_bytes)
-    restore = format_ktui_command(("topic", "restore", str(backup.path), "--all-groups"), context.target)
     return replace(
         draft,
         change=replace(draft.change, backup_directory=directory, backup=backup),
-        undo=f"Restore the backup: {restore}",
+        undo=f"Restore the backup: {format_restore_command(backup.path, context.target)}",
         facts=(f"{topic.name} will be backed up first, to {backup.path}",),
         warnings=(*draft.warnings, LATE_WRITE_WARNING),
         definitions=(replace(draft.definitions[0], backup=backup.path),),

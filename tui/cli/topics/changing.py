@@ -14,6 +14,7 @@ from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations.delete_topic import LATE_WRITE_WARNING
 from ktui.adapters.changes.operations.delete_topics import write_warnings
 from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.shell import format_restore_command
 from ktui.adapters.changes.topic_checks import TopicMissingError
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -87,6 +88,8 @@ async def delete_topics(
                 else:
                     outcome = await apply_with_progress(operator, plan, typed[plan.name])
                 codes.append(report_outcome(outcome))
+                if (backup := plan.definitions[0].backup) is not None:
+                    print_note(f"to plan a restore, run: {safe(format_restore_command(backup, target))}")
         finally:
             if remaining:
                 print_error(f"not deleted: {safe(', '.join(plan.name for plan in remaining))}")

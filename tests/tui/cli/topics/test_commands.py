@@ -3,12 +3,14 @@ from __future__ import annotations
 import io
 import json
 import os
+import shlex
 import subprocess
 import sys
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import click
 import pytest
@@ -284,6 +286,26 @@ async def test_delete_with_each_name_confirmed(two: Stage, capsys: pytest.Captur
     assert await delete_topics(two.target, ["a", "b"], ["b", "a"]) == 0
     assert two.admin.topics == {}
     assert capsys.readouterr().out == "Deleted a.\nDeleted b.\n"
+
+
+async def test_delete_with_a_backup_prints_the_restore_command(
+    two: Stage, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    back_up = AsyncMock(return_value=())
+    monkeypatch.setattr("ktui.adapters.changes.backups.back_up_first", back_up)
+    target = ConnectionConfig(name="dev")
+    assert await delete_topics(target, ["a"], ["a"], backup_directory=tmp_path / "my backups") == 0
+    _, (change,) = back_up.call_args.args
+    command = shlex.split(capsys.readouterr().err.rpartition("run: ")[2])
+    assert command == [
+        "ktui",
+        "topic",
+        "restore",
+        str(change.backup.path),
+        "--all-groups",
+        "--profile",
+        "dev",
+    ]
 
 
 async def test_topics_that_were_not_come_to_are_named(two: Stage, capsys: pytest.CaptureFixture[str]) -> None:
