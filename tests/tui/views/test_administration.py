@@ -13,6 +13,7 @@ from textual import events
 
 from ktui.adapters.changes.executor import ChangePaths
 from ktui.adapters.changes.reassignments.throttle import CLEAR_THROTTLE_COMMAND
+from ktui.adapters.changes.topics.definition import TopicDefinition, save_definition
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.dialogs import form_flow
 from ktui.tui.dialogs.host import show_change
@@ -410,6 +411,25 @@ async def test_locked_and_read_only_offer_none_of_it(stage: Stage) -> None:
     async with on_topics(stage, is_read_only=True) as ui:
         await ui.press("G", "plus", "e", "M", "E")
         assert len(ui.app.screen_stack) == 1
+
+
+@pytest.mark.parametrize("has_finished", [True, False])
+async def test_undo_reports_a_backup_and_deletion_that_did_not_finish(
+    stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_finished: bool
+) -> None:
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    name, backup = "gone" if has_finished else "payments", tmp_path / "backup.gz"
+    if has_finished:
+        backup.touch()
+    definition = TopicDefinition(name, None, ((1,),), {}, backup)
+    save_definition(definition, ChangePaths().definitions, cluster_id=SNAPSHOT.cluster_id, recreate="")
+    async with console(SNAPSHOT, cluster=stage.cluster) as ui:
+        await ui.press("colon")
+        await ui.type("undo")
+        await opened(ui, "enter")
+        await ui.until(lambda: f"Recreate {name}" in ui.text)
+        assert ("was backed up" in ui.text) is has_finished
+        assert (f"{name} exists" in ui.text) is not has_finished
 
 
 async def test_a_deleted_topic_is_offered_again_with_what_it_had(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import Awaitable
 from functools import partial
 from pathlib import Path
@@ -31,7 +32,7 @@ from ktui.tui.text.backups import backup_summary
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.confirm import Notice
 from ktui.widgets.forms.form import FormScreen, Values
-from ktui.widgets.text.cells import TextRun, Tone, line
+from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -104,7 +105,13 @@ async def restore(app: DialogHost, chosen: Selection) -> None:
 
 async def offer_restore(app: DialogHost, name: str, path: Path) -> bool:
     """Offer to restore a deleted topic from its backup. Return False if the user wants only the empty topic."""
-    intro = (line(f"{safe(name)} was backed up before it was deleted:"), line(safe(str(path))))
+    # A saved definition does not prove that the backup or the deletion finished.
+    has_file = await asyncio.to_thread(os.path.exists, path)
+    heading = f"{name} was backed up to:" if has_file else f"The backup of {name} was not found at:"
+    intro: tuple[Line, ...] = (line(safe(heading)), line(safe(str(path))))
+    if app.state.newest.topics.get(name) is not None:
+        warning = f"▲ {safe(name)} exists: its deletion did not complete, or it was created again."
+        intro = (line(TextRun(warning, Tone.WARN)), *intro)
     specs = (input_spec(_SCOPE),)
     form = FormScreen(f"Recreate {safe(name)}", specs, check=lambda _: {}, action="Continue", intro=intro)
     typed = await app.push_screen_wait(form)
