@@ -26,7 +26,7 @@ from ktui.tui.cli.screens import SCREENS, SYNONYMS
 _CONSOLE_OPTIONS: Final = (
     click.option(
         "--screen",
-        type=click.Choice((*SCREENS, *SYNONYMS)),
+        type=click.Choice((*SCREENS, *SYNONYMS), case_sensitive=False),
         metavar="NAME",
         help=f"Start on this screen: {', '.join(SCREENS)}.",
     ),

@@ -5,6 +5,9 @@ from __future__ import annotations
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.paths import parse_location
 from ktui.tui.actions.screens import SCREENS as CATALOGUE
+from ktui.tui.cli.recordings.demo import demo
+from ktui.tui.cli.recordings.replay import replay
+from ktui.tui.cli.root import command_line
 from ktui.tui.cli.screens import RECORDED, SCREENS, SYNONYMS
 from ktui.tui.console.settings import ConsoleSettings
 
@@ -20,6 +23,12 @@ def test_a_screen_opens_under_the_name_that_the_console_shows() -> None:
     assert ConsoleSettings("test", first_screen="reassignments").initial_location == Location("moves")
     assert ConsoleSettings("test", first_screen="records").initial_location == Location("tail")
     assert parse_location("/reassignments") == Location("moves")
+
+
+def test_screen_names_ignore_case() -> None:
+    for command in (command_line(), demo, replay):
+        (option,) = (param for param in command.params if param.name == "screen")
+        assert option.type.convert("Topics", option, None) == "topics"
 
 
 def test_a_replay_accepts_the_screens_that_are_recorded() -> None:

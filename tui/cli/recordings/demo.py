@@ -23,7 +23,7 @@ from ktui.tui.cli.screens import RECORDED
     metavar="FACTOR",
     help="Playback speed, e.g. 8 for eight times as fast.",
 )
-@click.option("--screen", type=click.Choice(RECORDED), help="Start on this screen.")
+@click.option("--screen", type=click.Choice(RECORDED, case_sensitive=False), help="Start on this screen.")
 @click.option("--utc", is_flag=True, help="Show times in UTC (toggle with U).")
 @ascii_option
 @log_options

@@ -60,7 +60,7 @@ STALE_AFTER_S: Final = 5.0
     help="Playback speed, e.g. 8 for eight times as fast.",
 )
 @click.option("--paused", is_flag=True, help="Start paused.")
-@click.option("--screen", type=click.Choice(RECORDED), help="Start on this screen.")
+@click.option("--screen", type=click.Choice(RECORDED, case_sensitive=False), help="Start on this screen.")
 @click.option("--topic", metavar="TOPIC", help="Start on this topic.")
 @click.option("--utc", is_flag=True, help="Show times in UTC (toggle with U).")
 @ascii_option
