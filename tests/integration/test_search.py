@@ -74,7 +74,7 @@ def test_no_gap_is_named_for_a_misplaced_key_or_behind_an_open_transaction(
     for number in range(1_000):  # Keeps it out of the samples.
         pen.write(b"later-%d" % number, b"x")
     pen.flush()
-    assert "Found in all 2 topics." in run(cluster, first, gap, "--key", "c42").stderr
+    assert "Found in both topics." in run(cluster, first, gap, "--key", "c42").stderr
 
     other = Pen(cluster.bootstrap_servers, gap, **{"transactional.id": gap})
     other.producer.init_transactions(SERVER_PATIENCE_S)

@@ -72,7 +72,8 @@ def describe_topic_matches(view: TailSnapshot) -> str | None:
     unknown = [name for name in unmatched if name not in without]
     found = len(view.topics) - len(unmatched)
     if not unmatched:
-        return f"Found in all {found} topics." if found > 1 else None
+        quantity = "both" if found == 2 else f"all {found:,}"
+        return f"Found in {quantity} topics." if found > 1 else None
     gap = f"in {first_few(without, _MAX_NAMED_TOPICS)}{_describe_searched_range(view.spec.start)}"
     if not found and not unknown:
         return f"Not found {gap}."

@@ -37,7 +37,7 @@ from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS, merged_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.formats import counted
+from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
@@ -165,7 +165,7 @@ def write_warnings(impact: TopicImpact, now: float) -> Iterator[str]:
 
 def _plan_line(topic: DeleteTopic, impact: TopicImpact) -> str:
     """Return a line with the topic's partition count, size and number of offsets."""
-    size = "size unknown" if impact.size_bytes is None else f"{impact.size_bytes:,} bytes"
+    size = "size unknown" if impact.size_bytes is None else format_size(impact.size_bytes, is_short=True)
     offsets = "offsets unknown" if impact.offsets is None else counted(impact.offsets, "offset")
     records = "no records" if impact.is_empty else offsets
     return f"{topic.name}   {counted(impact.partitions or 0, 'partition')}   {size}   {records}"

@@ -214,6 +214,13 @@ async def test_a_bulk_deletion_names_the_topics_that_may_still_be_written(
     assert [text for text in plan.warnings if "writ" in text] == ([f"orders: {warning}"] if warning else [])
 
 
+async def test_a_bulk_deletion_lists_sizes_with_units(stage: Stage) -> None:
+    with_orders(stage.admin)
+    stage.admin.size = 41 << 30
+    plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
+    assert "   41 GiB   " in plan.facts[0]
+
+
 async def test_several_topics_are_all_or_none(stage: Stage) -> None:
     with_orders(stage.admin)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))

@@ -61,7 +61,8 @@ def test_only_what_was_read_through_is_a_gap() -> None:
         describe_topic_matches(search(found, gap, unread))
         == "Found in 1 of 3 topics; not in b; c not fully searched."
     )
-    assert describe_topic_matches(search(found, found)) == "Found in all 2 topics."
+    assert describe_topic_matches(search(found, found)) == "Found in both topics."
+    assert describe_topic_matches(search(found, found, found)) == "Found in all 3 topics."
     assert describe_topic_matches(search(gap)) == "Not found in b."
     assert describe_topic_matches(replace(search(found, gap), spec=TailSpec("*"))) is None
 

@@ -18,6 +18,7 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, brokers_in
+from ktui.adapters.common.formats import counted
 from ktui.tui.cli.cluster.status_json import (
     ClassifiedPartition,
     count_unhealthy_partitions,
@@ -164,7 +165,8 @@ def _unhealthy_partition_lines(snapshot: ClusterSnapshot, limit: int | None) -> 
         return
     shown = list(islice(unhealthy_partitions(snapshot), limit))
     yield ""
-    yield f"Problems    {total}" + (f", showing the worst {len(shown)}" if len(shown) < total else "")
+    heading = f"Problems    {counted(total, 'partition')}"
+    yield heading + (f", showing the worst {len(shown):,}" if len(shown) < total else "")
     yield from (_format_partition(problem) for problem in shown)
 
 

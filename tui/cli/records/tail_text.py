@@ -10,6 +10,7 @@ from ktui.adapters.common.data_formats import (
     DataFormat,
 )
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
+from ktui.adapters.common.formats import counted, format_size
 from ktui.adapters.common.schema_ids import has_schema_prefix
 from ktui.adapters.records.decoding.formats import foreign_framing, is_text
 from ktui.adapters.records.decoding.plain import read_as
@@ -91,7 +92,7 @@ def tail_summary(view: TailSnapshot, stopped: StopReason) -> str:
     ]
     parts.append(_describe_partitions_read(view))
     ending = view.sentence if stopped is view.stopped else None
-    parts.append(f"{counts.bytes:,} bytes")
+    parts.append(format_size(counts.bytes, is_short=True))
     return f"{', '.join(parts)}. {ending or 'Interrupted.'}"
 
 
@@ -102,7 +103,7 @@ def _describe_partitions_read(view: TailSnapshot) -> str:
         explanation = " (inferred from sampled keys; use --all-partitions to be certain)" if by_key else ""
         return f"{describe_search_scope(view)}{explanation}"
     read, evidence = view.partitions_read, view.evidence
-    text = f"{len(read)} of {len(view.places)} partitions"
+    text = f"{len(read):,} of {counted(len(view.places), 'partition')}"
     if evidence.partition is not None:
         return (
             f"{text}: {evidence.partition} ({evidence.partitioner} inferred from {evidence.samples:,} "

@@ -121,6 +121,7 @@ def test_problems_are_told_worst_first_and_all_of_them_counted() -> None:
         ("at-min-isr", "a", 1), ("at-min-isr", "b", 1),
     ]  # fmt: skip
     assert count_unhealthy_partitions(snapshot) == len(told)
+    assert "Problems    6 partitions, showing the worst 2" in status_lines(snapshot, limit=2)
 
 
 def test_the_worst_twenty_of_many_problems_cost_no_look_at_all_partitions() -> None:

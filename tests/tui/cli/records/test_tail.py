@@ -178,10 +178,15 @@ def test_the_summary_as_json() -> None:
     )
 
 
+def test_the_summary_of_a_single_partition_is_singular() -> None:
+    single = view(places=view().places[:1], evidence=PartitionerEvidence())
+    assert " of 1 partition, " in tail_text.tail_summary(single, StopReason.END)
+
+
 def test_the_summary_for_people() -> None:
     assert tail_text.tail_summary(view(), StopReason.END) == (
         "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 600 samples; use "
-        "--all-partitions to be certain), 5,000 bytes. All records were read."
+        "--all-partitions to be certain), 4.9 KiB. All records were read."
     )
     other = view(
         counts=TailCounts(lost=7),
