@@ -215,6 +215,13 @@ def test_doctor_sees_the_broker_by_its_own_name(far: Far) -> None:
     assert "1 of 1 up" in far.run("status")
 
 
+def is_ssh_master(process: psutil.Process) -> bool:
+    try:
+        return "-M" in process.cmdline()
+    except psutil.NoSuchProcess:  # A control command exits within milliseconds.
+        return False
+
+
 @pytest.mark.matrix
 @BY_SSH
 def test_a_gate_that_is_away_for_a_while(by_ssh: Far) -> None:
@@ -226,7 +233,7 @@ def test_a_gate_that_is_away_for_a_while(by_ssh: Far) -> None:
         by_ssh.gate.start()
         console.wait_for("● OK")
         children = psutil.Process(console.pid).children(recursive=True)
-        assert [child for child in children if "-M" in child.cmdline()]
+        assert any(map(is_ssh_master, children))
         console.signal(signal.SIGKILL)
         wait_until(
             lambda: not any(child.is_running() for child in children), SERVER_PATIENCE_S, "all have ended"
