@@ -152,7 +152,7 @@ async def _try_find_groups(
 
 
 def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
-    """Yield a warning that names the active groups, or says that they are unknown if `readers` is None."""
+    """Yield warnings that name the groups that are active or have lag. `readers` is None if they are unknown."""
     if readers is None:
         yield (
             "Cannot determine which groups are consuming this topic: a broker did not respond, or a coordinator "
@@ -161,6 +161,8 @@ def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
         return
     if active := [_describe_group(reader) for reader in readers if reader.is_active]:
         yield f"This topic is being consumed by {first_few(active, _MAX_NAMED_GROUPS)}."
+    if behind := [f"{one.group} (lag {one.lag:,})" for one in readers if one.lag and not one.is_active]:
+        yield f"Groups that will lose unread records: {first_few(behind, _MAX_NAMED_GROUPS)}."
     if unknown := [reader.group for reader in readers if reader.commit_age_s is UNKNOWN]:
         yield unknown_commits_text(first_few(unknown, _MAX_NAMED_GROUPS))
 

@@ -376,6 +376,7 @@ async def test_who_reads_a_topic(stage: Stage) -> None:
     stage.groups.members["billing"] = []
     plan = await stage.plan(DeleteTopic("orders"))
     assert not any("being consumed" in warning for warning in plan.warnings)
+    assert plan.warnings[0].endswith("unread records: billing (lag 13).")
 
 
 async def test_readers_that_could_not_be_asked_for_are_not_known(stage: Stage) -> None:
