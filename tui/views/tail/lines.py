@@ -474,7 +474,10 @@ def empty_list_message(view: TailSnapshot, key: str) -> str:
     """Return the text to show while the list has no records. `key` is the keyboard key that searches further back."""
     if view.state is TailState.ENDED:
         return ""
-    if view.state is not TailState.WAITING or view.counts.behind:
+    # A partition has no backlog until its start offset arrives, and one broker can answer later than another.
+    places = (place for topic in view.topics or (view,) for place in topic.places)
+    is_starting = any(place.is_read and place.position is None and not place.trouble for place in places)
+    if view.state is not TailState.WAITING or view.counts.behind or is_starting:
         return "Reading…"
     start = view.spec.start
     if view.spec.filter.matches_all:

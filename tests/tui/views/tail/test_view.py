@@ -96,6 +96,16 @@ async def test_a_search_that_finds_nothing_says_how_to_look_further_back(tails: 
         assert "No matches in 12 records (last 10,000 per partition). Press b to search" in ui.text
 
 
+@pytest.mark.parametrize(("trouble", "expected"), [(None, "Reading…"), ("It has no leader.", "No matches")])
+async def test_no_matches_waits_for_a_partition_without_a_start_offset(
+    tails: Tails, trouble: str | None, expected: str
+) -> None:
+    late = PartitionPosition(1, None, None, None, True, trouble=trouble)
+    async with tail_of(tails, "tail orders c42") as ui:
+        await give(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True), late))
+        assert expected in ui.text
+
+
 async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen_of(ui).set_filter("status:failed")
