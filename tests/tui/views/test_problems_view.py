@@ -63,6 +63,17 @@ async def test_what_no_key_does_is_told_as_it_is_typed() -> None:
         assert "Next: start it, or :unregister 4" in ui.text
 
 
+async def test_the_cursor_leaves_a_note_for_a_new_problem() -> None:
+    unused = broker(4, BrokerState.MISSING)
+    before, after = small(), without_broker_2(small())
+    async with console(replace(before, brokers=(*before.brokers, unused))) as ui:
+        await ui.press("5")
+        assert ":unregister 4" in ui.text
+        await ui.give(replace(after, brokers=(*after.brokers, unused)))
+        await ui.press("enter")
+        assert ui.app.page_stack.here == Location("broker", 2)
+
+
 async def test_every_kind_has_a_row_and_enter_goes_to_what_it_is_about() -> None:
     lost = replace(small(), controller=None, controller_reason="no quorum leader", has_no_controller=True)
     late = detail("billing", part(0, 0, 50, status=LagStatus.STALLED, behind_s=900.0))

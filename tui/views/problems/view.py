@@ -9,7 +9,7 @@ from typing import ClassVar, Final
 from textual import on
 
 from ktui.adapters.parsing.durations import parse_duration_ms
-from ktui.adapters.problems.model import Problem, ProblemKind
+from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.resource_types import resource_at, troubleshooting_commands
@@ -154,6 +154,9 @@ class ProblemsView(DetailedTableView):
     def show_model(self, model: RowModel) -> None:
         """Show the rows and switch the columns with them, so that rows never appear under another mode's headings."""
         self.table.can_mark = not isinstance(model, problem_rows.ProblemListRows)
+        selected = self._selected_problem
+        if selected is not None and selected.severity is Severity.NOTE:
+            self.table.stay_on_top()  # A new problem matters more than the note that it pushes down.
         super().show_model(model)
         self.table.set_columns(tuple(self.columns(self.spark_width)))
 
