@@ -125,10 +125,10 @@ def test_the_readme_is_read_in_three_minutes() -> None:
 
 def test_the_page_of_keys_has_every_key_and_every_word_without_one() -> None:
     quoted = re.findall(r"`([^`]+)`", (ROOT / "docs/keys.md").read_text())
-    said = {word.replace("ctrl+", "^") for text in quoted for word in text.split()} | set("12345678")
+    documented = {word.replace("ctrl+", "^") for text in quoted for word in text.split()} | set("12345678")
     keys = {command.key_text for command in COMMANDS if command.keys}
     words = {f":{command.aliases[0]}" for command in COMMANDS if not command.keys and command.aliases}
-    assert sorted((keys | words) - said) == []
+    assert sorted((keys | words) - documented) == []
 
 
 def test_the_manual_page_says_what_the_command_line_says() -> None:

@@ -70,8 +70,8 @@ def config(chance: Chance) -> str:
 
 
 def config_as_read(file: Path) -> object:
-    told = read_config(file).profile("p")
-    return told.bootstrap_servers, str(told.environment).lower(), told.color, told.protected_topics
+    loaded = read_config(file).profile("p")
+    return loaded.bootstrap_servers, str(loaded.environment).lower(), loaded.color, loaded.protected_topics
 
 
 def properties(chance: Chance, entries: Iterable[tuple[str, str]]) -> str:

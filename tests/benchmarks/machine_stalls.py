@@ -59,8 +59,8 @@ def joined(stalls: Iterable[Stall]) -> list[Stall]:
     return apart
 
 
-def _told(said: str) -> Iterable[Stall]:
-    whole = said[: said.rfind("\n") + 1]  # It may be ended while it writes a line.
+def _told(output: str) -> Iterable[Stall]:
+    whole = output[: output.rfind("\n") + 1]  # It may be ended while it writes a line.
     for line in whole.splitlines():
         start, _, end = line.partition(" ")
         yield float(start), float(end)

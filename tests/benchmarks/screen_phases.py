@@ -32,12 +32,12 @@ class ScreenPhases:
     def late(self) -> dict[str, tuple[Late, Late]]:
         """By phase: what was the console's own, and all of it."""
         lags = json.loads(self._notes.read_text())
-        told: dict[str, tuple[Late, Late]] = {}
+        reported: dict[str, tuple[Late, Late]] = {}
         for name, (start, end) in self._phases.items():
             seen = [(at, lag) for at, lag in lags if start <= at <= end]
             own = [lag for at, lag in seen if not self._stalls.overlaps(at - lag, at)]
-            told[name] = _late(own), _late([lag for _, lag in seen])
-        return told
+            reported[name] = _late(own), _late([lag for _, lag in seen])
+        return reported
 
 
 def _late(lags: list[float]) -> Late:

@@ -52,8 +52,8 @@ class SocketBytes:
 
     def _look(self) -> None:
         assert SS is not None
-        told = subprocess.run([SS, "-tinpOH"], capture_output=True, text=True, check=True).stdout
-        for line in told.splitlines():
+        output = subprocess.run([SS, "-tinpOH"], capture_output=True, text=True, check=True).stdout
+        for line in output.splitlines():
             found = _LINE.match(line)
             if found and found[3] == self._pid:
                 counts = self._known.setdefault((found[1], found[2]), {})

@@ -119,11 +119,11 @@ def in_trouble() -> Iterator[list[str]]:
 
 
 def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report) -> None:
-    told: set[str] = set()
+    reported: set[str] = set()
 
     def are_all_told(lines: list[str]) -> bool:
-        told.update(line[3:].split()[0] for line in lines if f"{GROUPS} ok" in line)
-        return len(told) == REAL
+        reported.update(line[3:].split()[0] for line in lines if f"{GROUPS} ok" in line)
+        return len(reported) == REAL
 
     with Terminal(ktui(), columns=160, rows=45, env=configured(tmp_path, *twenty, *in_trouble)) as terminal:
         took_s = terminal.wait_for(are_all_told, 180)

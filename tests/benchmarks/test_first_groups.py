@@ -54,8 +54,10 @@ def commit_for_all(admin: AdminClient) -> None:
     offset = [TopicPartition("read", 0, COMMITTED)]
     for first in range(0, GROUPS, AT_ONCE):
         names = [f"group-{number:05d}" for number in range(first, first + AT_ONCE)]
-        asked = [admin.alter_consumer_group_offsets([ConsumerGroupTopicPartitions(n, offset)]) for n in names]
-        for name, answers in zip(names, asked, strict=True):
+        futures = [
+            admin.alter_consumer_group_offsets([ConsumerGroupTopicPartitions(n, offset)]) for n in names
+        ]
+        for name, answers in zip(names, futures, strict=True):
             answers[name].result(60)
 
 
@@ -98,11 +100,11 @@ def test_nothing_is_asked_for_that_is_not_shown(many: LoneNode, report: Report) 
         _, _, shown = first_page(many.outer)
         first = {f"group-{number:05d}" for number in range(MAX_POLLED_GROUPS)}
         heard = [read_request(request) for request in proxy.heard]
-    asked = {api: names for api, names in heard if api is not ApiKey.LIST_GROUPS}
+    requested = {api: names for api, names in heard if api is not ApiKey.LIST_GROUPS}
     report("    asked for its page", ", ".join(f"{api.title} {len(names)}" for api, names in heard))
     assert shown <= first
-    assert asked == {ApiKey.DESCRIBE_GROUPS: first, ApiKey.OFFSET_FETCH: first}
-    assert len(heard) == len(asked) + 1
+    assert requested == {ApiKey.DESCRIBE_GROUPS: first, ApiKey.OFFSET_FETCH: first}
+    assert len(heard) == len(requested) + 1
 
 
 def read_request(request: bytes) -> tuple[ApiKey, set[str]]:
@@ -110,6 +112,6 @@ def read_request(request: bytes) -> tuple[ApiKey, set[str]]:
     key, version, _, client_id_length = struct.unpack_from(">hhih", request)
     api, schema = ApiKey(key), load_request_schema(key, version)
     start = struct.calcsize(">hhih") + client_id_length + bool(schema.__flexible__)
-    asked, _ = entity_reader(schema)(request, start)
-    groups = getattr(asked, "groups", ())
+    received, _ = entity_reader(schema)(request, start)
+    groups = getattr(received, "groups", ())
     return api, {str(getattr(group, "group_id", group)) for group in groups}

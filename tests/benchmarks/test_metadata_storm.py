@@ -61,7 +61,7 @@ def test_a_storm_is_applied_within_a_second(
     loaded = watch.lap()
     del state
     whole = run_steps_sync(image.full_state_events(STAMP))
-    told = watch.lap()
+    emitted = watch.lap()
     reducer.apply([ClusterIdentified(STAMP, "id", Mode.KRAFT), *whole])
     assert reducer.snapshot.shares[DEAD].in_sync == changes
     reduced = watch.lap()
@@ -87,7 +87,7 @@ def test_a_storm_is_applied_within_a_second(
     assert reducer.snapshot.shares[DEAD].in_sync == 0
     assert reducer.snapshot.topics.health.under_replicated == changes
     name = f"{topics:,} topics x {each}, log"
-    for what, (cpu, wall) in (("load", loaded), ("whole", told), ("reduce", reduced)):
+    for what, (cpu, wall) in (("load", loaded), ("whole", emitted), ("reduce", reduced)):
         report(f"{name}: {what}", f"{cpu:.2f} CPU s, {wall:.2f} s")
     whole_cpu = 0.0
     for what, laps in (("decoded and applied", applied), ("reduced, diffed, folded", followed)):

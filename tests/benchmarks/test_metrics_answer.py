@@ -130,9 +130,9 @@ def test_as_many_partitions_of_topics_while_the_next_page_is_written(report: Rep
         )
         for name in (topic.name for topic in snapshot.topics)
     }
-    picture = ClusterState(snapshot, groups=view(*map(listed, details), details=details))
+    state = ClusterState(snapshot, groups=view(*map(listed, details), details=details))
     what, began = f"{len(keys):,} made-up partitions, {'each' if each else 'sums'}", time.process_time()
-    page, is_over = build_metrics_page(picture, ranges, 0.0, each_partition=each), threading.Event()
+    page, is_over = build_metrics_page(state, ranges, 0.0, each_partition=each), threading.Event()
     packed = compress_page(page, "large")
     lines = sum(text.count(b"\n") for samples in page.values() for _, text in samples)
     report(f"{what}: writing {lines:,} samples", f"{time.process_time() - began:.2f} s of a core")
@@ -142,7 +142,7 @@ def test_as_many_partitions_of_topics_while_the_next_page_is_written(report: Rep
 
     def write_on() -> None:
         while not is_over.is_set():
-            compress_page(build_metrics_page(picture, ranges, 0.0, each_partition=each), "large")
+            compress_page(build_metrics_page(state, ranges, 0.0, each_partition=each), "large")
 
     writing, switch_s = threading.Thread(target=write_on), sys.getswitchinterval()
     sys.setswitchinterval(GIL_SWITCH_INTERVAL_S)  # as `ktui watch` does

@@ -122,7 +122,7 @@ def test_sweep_of_200_000_partitions(per_topic: int, report: Report) -> None:
         sweep.run()
         sweep.run()
     mine, on_same, aiokafka = cpu_ms(newest.run), cpu_ms(same.run), cpu_ms(same.by_aiokafka, rounds=1)
-    assert sum(len(told.offsets) for told in newest.run()) == PARTITIONS
+    assert sum(len(response.offsets) for response in newest.run()) == PARTITIONS
     steps = max(longest_step(decode(NEWEST, data)) for data in newest.answers)
     learning = [RepeatedResponses(NEWEST) for _ in newest.answers]
     for decoder, data in zip(learning, newest.answers, strict=True):

@@ -44,7 +44,7 @@ class Watched:
     """A cluster whose answers a test gives, and the newest picture of it."""
 
     def __init__(self) -> None:
-        self.pictures = StatePublisher(lambda picture: self.changed.set(), is_beside=True)
+        self.pictures = StatePublisher(lambda cluster_state: self.changed.set(), is_beside=True)
         self.changed = asyncio.Event()
         room, self._told = state(brokers=made.BROKERS)
         self.topics = TopicsPoller(room, lambda fresh, gone, short: None)
@@ -85,7 +85,9 @@ async def loaded(raw: made.RawMetadata, pieces: LoopPieces | None = None) -> Asy
         watched.pictures.take_connectors(connectors)
         watched.pictures(await watched.read(raw))
         await watched.until(
-            lambda picture: picture.snapshot.topics.partition_count == made.TOPICS * made.PARTITIONS
+            lambda cluster_state: (
+                cluster_state.snapshot.topics.partition_count == made.TOPICS * made.PARTITIONS
+            )
         )
     yield watched
     gc.unfreeze()
@@ -105,7 +107,9 @@ async def test_everything_changes_at_once(report: Report) -> None:
             watched.pictures([made.brokers(time.time(), made.DEAD), *events])
             watched.pictures.take_groups(stuck)
             watched.pictures.take_connectors(failed)
-            await watched.until(lambda picture: bool(picture.problems.of(ProblemKind.BROKER_MISSING)))
+            await watched.until(
+                lambda cluster_state: bool(cluster_state.problems.of(ProblemKind.BROKER_MISSING))
+            )
             took_s = time.process_time() - began - read_s
         wrong = watched.pictures.picture.problems
     assert [len(wrong.of(kind)) for kind in (ProblemKind.BROKER_MISSING, ProblemKind.GROUP_STUCK,
@@ -136,7 +140,7 @@ async def test_nothing_changes_while_a_broker_is_down(report: Report) -> None:
     details = dict(made.groups(are_stuck=False).details)
     async with loaded(made.metadata(made.DEAD)) as watched:
         watched.pictures([made.brokers(time.time(), made.DEAD)])
-        await watched.until(lambda picture: bool(picture.problems.of(ProblemKind.BROKER_MISSING)))
+        await watched.until(lambda cluster_state: bool(cluster_state.problems.of(ProblemKind.BROKER_MISSING)))
         watched.judging_s, began = 0.0, time.monotonic()
         for second in range(SECONDS):
             events: list[ClusterEvent] = [
@@ -167,14 +171,16 @@ async def test_the_screen_takes_it(report: Report) -> None:
         events = await watched.read(made.metadata(made.DEAD))
         watched.pictures([made.brokers(time.time(), made.DEAD), *events])
         watched.pictures.take_groups(made.groups(are_stuck=True))
-        await watched.until(lambda picture: len(picture.problems.of(ProblemKind.GROUP_STUCK)) == made.GROUPS)
+        await watched.until(
+            lambda cluster_state: len(cluster_state.problems.of(ProblemKind.GROUP_STUCK)) == made.GROUPS
+        )
         for screen in SCREENS:
             async with console(size=(140, 45), first_screen=screen) as ui:
                 assert ui.feed.on_picture is not None
-                for picture in (before, watched.pictures.picture):
+                for cluster_state in (before, watched.pictures.picture):
                     with loop_pieces(longest):
                         await asyncio.sleep(0)
-                        ui.feed.on_picture(picture)
+                        ui.feed.on_picture(cluster_state)
                         await asyncio.sleep(1.0)
     report(
         f"{NAME}, a broker dies: the longest piece of the screen",

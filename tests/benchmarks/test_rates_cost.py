@@ -151,7 +151,7 @@ async def test_cost_at_the_defaults(
     gc.freeze()
     tasks = [asyncio.create_task(question.run()) for question in (rates, quiet)]
     await asyncio.sleep(warm_s)
-    wall, cpu, own, moved, asked = (
+    wall, cpu, own, moved, request_count = (
         time.monotonic(),
         time.process_time(),
         pool.own_s,
@@ -161,7 +161,7 @@ async def test_cost_at_the_defaults(
     await asyncio.sleep(MEASURED_S)
     seconds = time.monotonic() - wall
     share = 100 * (time.process_time() - cpu - (pool.own_s - own)) / seconds
-    traffic, requests = (pool.bytes - moved) / seconds, (pool.requests - asked) / seconds
+    traffic, requests = (pool.bytes - moved) / seconds, (pool.requests - request_count) / seconds
     tasks.append(asyncio.create_task(step.watch()))
     await asyncio.sleep(STEPS_S)
     for task in tasks:

@@ -85,7 +85,7 @@ class Log:
         """Between the two looks, at the moments that they are said to be of."""
         total = 0.0
         for index in range(PARTITIONS):
-            began, ended = (look.offsets[topic][index][0] for look in (first, second))
+            began, ended = (sample.offsets[topic][index][0] for sample in (first, second))
             total += (self.end(topic, index, ended) - self.end(topic, index, began)) / (ended - began)
         return total
 
@@ -93,12 +93,14 @@ class Log:
 def test_rates_are_exact_while_all_processors_are_busy(
     servers: str, report: Report, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    looks: list[Any] = []
-    monkeypatch.setattr(measure, "_warn_if_imprecise", lambda first, second, _: looks.extend((first, second)))
+    samples: list[Any] = []
+    monkeypatch.setattr(
+        measure, "_warn_if_imprecise", lambda first, second, _: samples.extend((first, second))
+    )
     with SteadyProducers(servers, WRITTEN_S, RATES, acks="1"), busy():
         found = asyncio.run(measured(servers)).topics
         log = Log(servers)
-        true = {name: log.rate(name, *looks) for name in RATES}
+        true = {name: log.rate(name, *samples) for name in RATES}
     wrong = {name: (found[name].messages_per_s or 0.0) / rate - 1 for name, rate in true.items()}
     for name, rate in true.items():
         report(

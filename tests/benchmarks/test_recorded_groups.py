@@ -36,9 +36,9 @@ def test_an_hour_of_a_hundred_thousand_partitions_of_groups(tmp_path: Path, repo
         for name in list(details)[second % READ_S :: READ_S]:
             details[name] = copy(details[name])
             object.__setattr__(details[name], "read_at", studio.now)  # `replace` would sum up its partitions
-        picture = ClusterState(groups=replace(view, details=dict(details)))
+        state = ClusterState(groups=replace(view, details=dict(details)))
         began = time.process_time()
-        studio.recorder.picture(picture)
+        studio.recorder.picture(state)
         studio.recorder.tick(SourceHealth(0.1))
         wrote_s += time.process_time() - began
         studio.now += 1

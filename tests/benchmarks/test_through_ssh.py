@@ -99,11 +99,11 @@ def test_a_server_that_is_away_for_a_while(far: Far, report: Report) -> None:
     with Terminal(ktui(*far.words), env=far.env, columns=120, rows=40) as console:
         console.wait_for("● OK")
         far.gate.end()
-        told_s = console.wait_for("cannot open an SSH connection to 127.0.0.1: Connection refused")
+        reported_s = console.wait_for("cannot open an SSH connection to 127.0.0.1: Connection refused")
         time.sleep(AWAY_S)
         far.gate.start()
         whole_s = console.wait_for("● OK")
-    report("a dead ssh server is told", f"{told_s:.1f} s", f"< {TOLD_S:.0f} s")
+    report("a dead ssh server is told", f"{reported_s:.1f} s", f"< {TOLD_S:.0f} s")
     report("whole after it is back", f"{whole_s:.1f} s", f"< {TOLD_S:.0f} s")
-    assert told_s < TOLD_S
+    assert reported_s < TOLD_S
     assert whole_s < TOLD_S

@@ -122,8 +122,8 @@ def expected_rows(epoch: int) -> dict[tuple[str, int], tuple[int, int]]:
 async def test_loading(big: BigZooKeeper, report: Report) -> None:
     loads: list[float] = []
     for _ in range(RUNS):
-        async with loaded_source(big.address) as (told, seconds):
-            assert sum(len(table) for table in told.tables.values()) == big.total * 24
+        async with loaded_source(big.address) as (observed, seconds):
+            assert sum(len(table) for table in observed.tables.values()) == big.total * 24
             loads.append(seconds)
     plain = await asyncio.to_thread(plain_gets, big.address, PLAIN_GETS) * big.total / PLAIN_GETS
     load = statistics.median(loads)
@@ -137,14 +137,14 @@ async def test_loading(big: BigZooKeeper, report: Report) -> None:
 async def test_a_storm(big: BigZooKeeper, report: Report) -> None:
     epoch = next(epochs)
     threads = threading.active_count()
-    async with loaded_source(big.address) as (told, _):
+    async with loaded_source(big.address) as (observed, _):
         running = threading.active_count()
         with pings(big) as waits:
             async with storm(big, epoch) as process:
                 took = await seconds_of(process)
-                after = await told.until(lambda: told.of_epoch(epoch) == WRITES, 30)
+                after = await observed.until(lambda: observed.of_epoch(epoch) == WRITES, 30)
         assert threading.active_count() <= running
-        exact(told, epoch)
+        exact(observed, epoch)
     assert threading.active_count() <= threads + 1
     report(f"{WRITES:,} changes, written within", f"{took:.2f} s", f"{STORM_S} s")
     report("    the last one is told after it was written", f"{1000 * after:.0f} ms")
@@ -165,16 +165,16 @@ async def test_a_reconnect_in_the_middle_of_a_storm(
 
     monkeypatch.setattr(KazooSession, "start", noted)
     epoch = next(epochs)
-    async with loaded_source(big.address) as (told, _), storm(big, epoch) as process:
+    async with loaded_source(big.address) as (observed, _), storm(big, epoch) as process:
         await asyncio.sleep(STORM_S / 2)
         sessions[-1]._client._connection._socket._sock.shutdown(2)
         began = time.monotonic()
-        await told.until(lambda: "connection" in told.faults, 10)
-        await told.until(lambda: not told.faults, 30)
+        await observed.until(lambda: "connection" in observed.faults, 10)
+        await observed.until(lambda: not observed.faults, 30)
         back = time.monotonic() - began
         await seconds_of(process)
-        await told.until(lambda: told.of_epoch(epoch) == WRITES, 30)
-        exact(told, epoch)
+        await observed.until(lambda: observed.of_epoch(epoch) == WRITES, 30)
+        exact(observed, epoch)
     report("connection cut amid the storm: whole again after", f"{back:.2f} s", f"< {LOAD_S} s")
     assert back < LOAD_S
 
@@ -199,17 +199,17 @@ async def test_the_console_in_a_storm(big: BigZooKeeper, report: Report) -> None
     assert statistics.median(answers) < KEY_S
 
 
-def exact(told: ObservedSource, epoch: int) -> None:
+def exact(observed: ObservedSource, epoch: int) -> None:
     """Every write was told, none twice, and the tables say what was written."""
     from ktui.adapters.cluster.partitions import partition_at
 
     wanted = expected_rows(epoch)
-    changed = {key: times for key, times in told.changes.items() if key in wanted}
+    changed = {key: times for key, times in observed.changes.items() if key in wanted}
     assert len(changed) == WRITES
     assert set(changed.values()) == {1}
-    assert len(told.changes) == WRITES
+    assert len(observed.changes) == WRITES
     for (name, row), expected in wanted.items():
-        held = partition_at(told.tables[name], row)
+        held = partition_at(observed.tables[name], row)
         assert (held.leader, held.leader_epoch) == expected
 
 

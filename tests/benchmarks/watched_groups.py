@@ -97,8 +97,8 @@ class MadeUpBroker:
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         start = time.thread_time()
-        asked, _ = entity_reader(load_request_schema(api_key, version))(body, 0)
-        answer = response(api_key, version, self._answer(ApiKey(api_key), asked))
+        request, _ = entity_reader(load_request_schema(api_key, version))(body, 0)
+        answer = response(api_key, version, self._answer(ApiKey(api_key), request))
         self._cluster.own_s += time.thread_time() - start
         self._cluster.bytes += len(body) + len(answer) + 2 * struct.calcsize(">ihhi")
         return answer

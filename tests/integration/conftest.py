@@ -58,8 +58,8 @@ class SharedSandboxes:
         lines = [
             f"{log.stem}: {line}" for log in logs for line in log.read_text(errors="replace").splitlines()
         ]
-        told = [line for line in lines if " WARN " in line or " ERROR " in line or " FATAL " in line]
-        return "\n".join(sorted(told, key=lambda line: line.partition(": ")[2])[-MOST_LINES:])
+        warnings = [line for line in lines if " WARN " in line or " ERROR " in line or " FATAL " in line]
+        return "\n".join(sorted(warnings, key=lambda line: line.partition(": ")[2])[-MOST_LINES:])
 
     def of(self, mode: SandboxMode) -> Sandbox:
         """The running sandbox of this kind."""
@@ -149,8 +149,8 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     """Show with a failure what the servers said, and distrust them."""
     report = yield
     sandboxes = getattr(item, "funcargs", {}).get("sandboxes")
-    if report.failed and sandboxes is not None and (told := sandboxes.doubt()):
-        report.sections.append(("last warnings of the servers", told))
+    if report.failed and sandboxes is not None and (warnings := sandboxes.doubt()):
+        report.sections.append(("last warnings of the servers", warnings))
     return report
 
 

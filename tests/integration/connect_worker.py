@@ -47,10 +47,10 @@ class WithConnect:
 
     def states(self, name: str) -> list[str]:
         """Of the connector, then of its tasks; none before the worker knows it."""
-        told = self.ask("/connectors?expand=status")
-        if name not in told:
+        response = self.ask("/connectors?expand=status")
+        if name not in response:
             return []
-        status = told[name]["status"]
+        status = response[name]["status"]
         return [status["connector"]["state"], *(task["state"] for task in status["tasks"])]
 
     def wait_for(self, name: str, *states: str) -> None:
@@ -87,7 +87,7 @@ class WithConnect:
         """Until each of two workers has something to do."""
 
         def workers() -> set[str]:
-            told = self.ask("/connectors?expand=status").values()
-            return {task["worker_id"] for each in told for task in each["status"]["tasks"]}
+            response = self.ask("/connectors?expand=status").values()
+            return {task["worker_id"] for each in response for task in each["status"]["tasks"]}
 
         wait_until(lambda: len(workers()) > 1, SERVER_PATIENCE_S, "two workers share the tasks")

@@ -68,9 +68,9 @@ class Real:
         """Run it, which must be refused in one sentence; that sentence."""
         ran = self.ktui(*words)
         assert ran.returncode == code, ran.stdout + ran.stderr
-        told = [line for line in ran.stderr.splitlines() if not line.startswith("ktui: note:")]
-        assert len(told) == 1, ran.stderr
-        return told[0]
+        error_lines = [line for line in ran.stderr.splitlines() if not line.startswith("ktui: note:")]
+        assert len(error_lines) == 1, ran.stderr
+        return error_lines[0]
 
     def audit(self) -> list[dict[str, Any]]:
         path = self.state / "ktui" / "audit.jsonl"

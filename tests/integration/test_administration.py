@@ -53,12 +53,12 @@ def test_partitions_are_added_and_never_taken_away(real: Real) -> None:
 
 def test_settings_are_set_and_taken_away_one_by_one(real: Real) -> None:
     real.client.create("tuned", settings={"max.message.bytes": "2000"})
-    told = real.done(
+    output = real.done(
         "config", "set", "--topic", "tuned", "retention.ms=3600000", "cleanup.policy=compact,delete"
     )
-    assert told.startswith("Changed tuned: ")
-    asked = {"retention.ms": "3600000", "cleanup.policy": "compact,delete"}
-    real.client.wait_for_settings("tuned", {"max.message.bytes": "2000", **asked})
+    assert output.startswith("Changed tuned: ")
+    requested = {"retention.ms": "3600000", "cleanup.policy": "compact,delete"}
+    real.client.wait_for_settings("tuned", {"max.message.bytes": "2000", **requested})
     assert "Not a number" in real.refused(1, "config", "set", "--topic", "tuned", "retention.ms=soon")
     real.done("config", "delete", "--topic", "tuned", "retention.ms", "cleanup.policy")
     real.client.wait_for_settings("tuned", {"max.message.bytes": "2000"})
@@ -79,8 +79,8 @@ def test_a_setting_of_several_topics_is_one_change(real: Real) -> None:
     for name, settings in before.items():
         real.client.create(name, settings=settings)
     topics = [word for name in before for word in ("--topic", name)]
-    told = real.done("config", "set", *topics, "retention.ms=1d")
-    assert told == "Changed 3 topics: retention.ms=1d.\n"
+    output = real.done("config", "set", *topics, "retention.ms=1d")
+    assert output == "Changed 3 topics: retention.ms=1d.\n"
     for name in before:
         real.client.wait_for_settings(name, {"retention.ms": "86400000"})
     assert "Not a number" in real.refused(1, "config", "set", *topics, "retention.ms=soon")
@@ -157,8 +157,8 @@ def test_a_move_that_runs_is_shown_and_cancelled(real: Real) -> None:
     real.client.create("slow", assignment=[[1, 2]])
     real.produce("slow", 30_000, size=1000)
     words = ("--move", "slow:0=1:3", "--throttle", "1000", "--execute", "--no-wait")
-    told = real.ktui("partition", "reassign", *words)
-    assert (told.returncode, told.stdout) == (0, "Started reassigning 1 partition.\n"), told.stderr
+    result = real.ktui("partition", "reassign", *words)
+    assert (result.returncode, result.stdout) == (0, "Started reassigning 1 partition.\n"), result.stderr
     (move,) = json.loads(real.done("partition", "reassignments", "--json"))["reassignments"]
     assert (move["topic"], move["adding"], move["removing"]) == ("slow", [3], [2])
     assert move["total_bytes"] > 30_000_000

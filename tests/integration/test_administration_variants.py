@@ -59,9 +59,9 @@ class Guarded:
     properties: Path
 
     def committed(self) -> dict[str, int]:
-        asked = [ConsumerGroupTopicPartitions(GROUP)]
-        told = self.admin.list_consumer_group_offsets(asked)[GROUP].result(10)
-        return {f"{part.topic}-{part.partition}": part.offset for part in told.topic_partitions}
+        request = [ConsumerGroupTopicPartitions(GROUP)]
+        response = self.admin.list_consumer_group_offsets(request)[GROUP].result(10)
+        return {f"{part.topic}-{part.partition}": part.offset for part in response.topic_partitions}
 
 
 @pytest.fixture(scope="module", params=KINDS)
@@ -80,7 +80,7 @@ def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
         member = Consumer({"bootstrap.servers": node.inner, "group.id": GROUP, "enable.auto.commit": False})
         member.commit(offsets=[TopicPartition(TOPIC, 0, 1)], asynchronous=False)
         member.close()
-        rights = (
+        permissions = (
             (ResourceType.TOPIC, TOPIC, AclOperation.DESCRIBE),
             (ResourceType.TOPIC, TOPIC, AclOperation.DESCRIBE_CONFIGS),
             (ResourceType.GROUP, GROUP, AclOperation.DESCRIBE),
@@ -89,7 +89,7 @@ def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
             AclBinding(
                 kind, name, ResourcePatternType.LITERAL, "User:alice", "*", what, AclPermissionType.ALLOW
             )
-            for kind, name, what in rights
+            for kind, name, what in permissions
         ]
         # Quiet, because the traceback of a failed test keeps this client reconnecting after the node is gone.
         admin = AdminClient({"bootstrap.servers": node.inner, "log_level": 0})
@@ -171,8 +171,8 @@ def test_what_a_policy_of_the_cluster_forbids(mode: SandboxMode, tmp_path: Path)
     }
     with lone_node(mode, folder, properties, more_on_class_path=[jars]) as node:
         real = Real(node, tmp_path, Librdkafka(node.inner))  # type: ignore[arg-type]
-        told = real.refused(1, "topic", "create", "new", "--partitions", "1")
-        assert "topics are made by the platform team" in told
+        refusal = real.refused(1, "topic", "create", "new", "--partitions", "1")
+        assert "topics are made by the platform team" in refusal
         assert "settings are kept in git" in real.refused(
             1, "config", "set", "--broker", "1", "log.retention.ms=5000000"
         )
@@ -196,8 +196,8 @@ def test_deletion_that_is_switched_off(mode: SandboxMode, tmp_path: Path) -> Non
         sandbox.up()
         real = Real.of(sandbox, tmp_path)
         real.client.create("kept")
-        told = real.refused(1, "topic", "delete", "kept", "--confirm", "kept")
-        assert "delete.topic.enable=false" in told
+        refusal = real.refused(1, "topic", "delete", "kept", "--confirm", "kept")
+        assert "delete.topic.enable=false" in refusal
         assert real.client.topic("kept")
         assert [line["phase"] for line in real.audit()] == ["intent", "result"]
         assert not list((tmp_path / "ktui" / "deleted-topics").glob("*"))
@@ -254,8 +254,8 @@ def test_a_quota_for_changes_that_is_used_up(mode: SandboxMode, tmp_path: Path) 
 
         wait_until(is_used_up, WITHIN_S, "the quota is used up")
         before = real.client.look().topics
-        told = real.refused(1, "topic", "alter", "some0", "--partitions", "9")
-        assert "controller mutation quota" in told
+        refusal = real.refused(1, "topic", "alter", "some0", "--partitions", "9")
+        assert "controller mutation quota" in refusal
         with by_keyboard(real, "some0") as terminal:
             terminal.press("+")
             terminal.wait_for("Add partitions: some0", 30)
@@ -314,8 +314,8 @@ def test_with_zookeeper_there_is_nothing_to_unregister(tmp_path: Path) -> None:
     sandbox = Sandbox(SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path / "sandbox", 1, 1), is_guarded=True)
     try:
         sandbox.up()
-        told = Real.of(sandbox, tmp_path).refused(1, "broker", "unregister", "9", "--confirm", "9")
-        assert "in ZooKeeper mode, a broker is unregistered automatically when it stops" in told
+        refusal = Real.of(sandbox, tmp_path).refused(1, "broker", "unregister", "9", "--confirm", "9")
+        assert "in ZooKeeper mode, a broker is unregistered automatically when it stops" in refusal
     finally:
         sandbox.down(deletes_data=True)
 

@@ -119,7 +119,7 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
             )
         terminals = [stack.enter_context(Terminal(ktui(), columns=w, rows=h, env=env)) for w, h in SIZES]
 
-        def told(what: str, limit_s: float, words: str, *rows: str) -> None:
+        def expect(what: str, limit_s: float, words: str, *rows: str) -> None:
             began = time.monotonic()
             for terminal in terminals:
                 terminal.wait_for(listed(*rows), 2 * limit_s)
@@ -128,13 +128,13 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
             report(f"all clusters: {what}, at both sizes", f"{took_s:.1f} s", f"< {limit_s:.0f} s")
             assert took_s < limit_s, terminals[-1].screen()
 
-        told("all are well", 60, "all healthy", "● away", "● loses", "● sticks")
+        expect("all are well", 60, "all healthy", "● away", "● loses", "● sticks")
         loses.inject_fault(FaultAction.KILL, "broker-2")
-        told("a broker dies", TOLD_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
+        expect("a broker dies", TOLD_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
         groups.fill(group, {0: 40})
         stuck = f"a group stands still (stuck after {STANDS_S:.0f} s)"
-        told(stuck, STUCK_S, "is stuck", "✕ sticks", "▲ loses", "● away")
+        expect(stuck, STUCK_S, "is stuck", "✕ sticks", "▲ loses", "● away")
         away.down(at_once=True)
-        told("a cluster goes away", TOLD_S, "not responding since", "✕ sticks", "▲ loses", "? away")
+        expect("a cluster goes away", TOLD_S, "not responding since", "✕ sticks", "▲ loses", "? away")
         away.up()
-        told("it is back", TOLD_S, "healthy again", "✕ sticks", "▲ loses", "● away")
+        expect("it is back", TOLD_S, "healthy again", "✕ sticks", "▲ loses", "● away")

@@ -41,16 +41,16 @@ def login(secured: Secured) -> Mapping[str, Any]:
 
 def refusal(secured: Secured, topic: str) -> int | None:
     """What the broker says to a record for the topic; None: it is written."""
-    told: list[KafkaError | None] = []
+    errors: list[KafkaError | None] = []
 
     def delivered(error: KafkaError | None, message: Message) -> None:
         del message
-        told.append(error)
+        errors.append(error)
 
     producer = Producer(login(secured))
     producer.produce(topic, b"by nobody", partition=0, on_delivery=delivered)
     assert producer.flush(SERVER_PATIENCE_S) == 0
-    (error,) = told
+    (error,) = errors
     return None if error is None else error.code()
 
 

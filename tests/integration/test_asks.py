@@ -66,8 +66,8 @@ T = TypeVar("T")
 async def pool(cluster: Sandbox) -> AsyncIterator[BrokerPool]:
     """Connections, knowing the addresses of all brokers."""
     made = BrokerPool(parse_addresses(cluster.bootstrap_servers, "bootstrap"))
-    told = await describe_cluster(made.bootstrap_link(Lane.READ, timeout_s=TIMEOUT_S))
-    made.learn({broker.id: Address(broker.host, broker.port) for broker in told.brokers})
+    response = await describe_cluster(made.bootstrap_link(Lane.READ, timeout_s=TIMEOUT_S))
+    made.learn({broker.id: Address(broker.host, broker.port) for broker in response.brokers})
     yield made
     await made.close()
 
@@ -111,29 +111,29 @@ async def named(link: Link, *names: str, operations: bool = False) -> NamedMetad
 async def until_there(link: Link, name: str) -> TopicState:
     async with asyncio.timeout(SERVER_PATIENCE_S):
         while True:
-            told = await named(link, name)
-            if told.topics and all(row.leader >= 0 for row in partitions(told.topics[0].table)):
-                return told.topics[0]
+            result = await named(link, name)
+            if result.topics and all(row.leader >= 0 for row in partitions(result.topics[0].table)):
+                return result.topics[0]
             await asyncio.sleep(PAUSE_S)
 
 
 async def until_equal(ask: Callable[[], Awaitable[T]], witness: Callable[[], T]) -> None:
     """What happens to a cluster by itself reaches one of the two a moment later."""
     until = time.monotonic() + SERVER_PATIENCE_S
-    while (told := await ask()) != (seen := witness()) and time.monotonic() < until:
+    while (reported := await ask()) != (seen := witness()) and time.monotonic() < until:
         pass
-    assert told == seen
+    assert reported == seen
 
 
 async def until_told(pool: BrokerPool, decoder: MetadataDecoder, name: str) -> set[str]:
     """What whole answers tell as changed or removed until this topic is among it."""
-    told: set[str] = set()
+    reported: set[str] = set()
     async with asyncio.timeout(SERVER_PATIENCE_S):
-        while name not in told:
+        while name not in reported:
             answer = await whole(pool, decoder)
-            told |= {state.name for state in answer.changed} | set(answer.removed)
+            reported |= {state.name for state in answer.changed} | set(answer.removed)
             await asyncio.sleep(PAUSE_S)
-    return told
+    return reported
 
 
 def seen_partitions(answer: WholeMetadata) -> dict[tuple[str, int], PartitionSeen]:
@@ -156,7 +156,7 @@ async def test_metadata_equals_librdkafkas_at_every_version(
         body = encode_metadata(version, None)
         is_flexible = metadata_layout(version).is_flexible
 
-        async def told(
+        async def read_metadata(
             version: int = version, body: bytes = body, is_flexible: bool = is_flexible
         ) -> ClusterSeen:
             data = await link.request(API_KEY, version, body, is_flexible=is_flexible)
@@ -164,8 +164,8 @@ async def test_metadata_equals_librdkafkas_at_every_version(
             brokers = {broker.id: f"{broker.host}:{broker.port}" for broker in answer.header.brokers}
             return ClusterSeen(brokers, seen_partitions(answer))
 
-        await until_equal(told, Librdkafka(cluster.bootstrap_servers).look)
-        assert (topic, 5) in (await told()).partitions
+        await until_equal(read_metadata, Librdkafka(cluster.bootstrap_servers).look)
+        assert (topic, 5) in (await read_metadata()).partitions
 
 
 async def test_repeated_answers_tell_only_what_changed(
@@ -186,23 +186,23 @@ async def test_repeated_answers_tell_only_what_changed(
 
 async def test_named_topics_with_rights(pool: BrokerPool, topic: str) -> None:
     absent = f"{topic}-absent"
-    told = await named(any_broker(pool), topic, absent, operations=True)
-    assert [state.name for state in told.topics] == [topic]
-    assert told.topic_errors == {absent: 3}
-    assert {AclOperation.DELETE, AclOperation.ALTER_CONFIGS} <= told.operations[topic]
+    result = await named(any_broker(pool), topic, absent, operations=True)
+    assert [state.name for state in result.topics] == [topic]
+    assert result.topic_errors == {absent: 3}
+    assert {AclOperation.DELETE, AclOperation.ALTER_CONFIGS} <= result.operations[topic]
     assert (await named(any_broker(pool), absent)).topic_errors == {absent: 3}
 
 
 @pytest.mark.both_kinds
 async def test_the_cluster_and_its_kind(cluster: Sandbox, pool: BrokerPool) -> None:
-    told = await describe_cluster(any_broker(pool), include_operations=True)
-    assert {b.id: f"{b.host}:{b.port}" for b in told.brokers} == dict(
+    response = await describe_cluster(any_broker(pool), include_operations=True)
+    assert {b.id: f"{b.host}:{b.port}" for b in response.brokers} == dict(
         Librdkafka(cluster.bootstrap_servers).look().brokers
     )
-    assert AclOperation.CREATE in (told.operations or ())
+    assert AclOperation.CREATE in (response.operations or ())
     versions = await api_versions(any_broker(pool))
     if cluster.zookeeper is None:
-        assert (detect_mode(versions), infer_release(versions.ranges), told.tells_fenced) == (
+        assert (detect_mode(versions), infer_release(versions.ranges), response.tells_fenced) == (
             Mode.KRAFT,
             "4.4",
             True,
@@ -210,7 +210,7 @@ async def test_the_cluster_and_its_kind(cluster: Sandbox, pool: BrokerPool) -> N
         assert metadata_version_text(versions.finalized_features[METADATA_VERSION]) == "4.4-IV2"
     else:
         expected = (Mode.ZOOKEEPER, "3.9", False)
-        assert (detect_mode(versions), infer_release(versions.ranges), told.tells_fenced) == expected
+        assert (detect_mode(versions), infer_release(versions.ranges), response.tells_fenced) == expected
         assert METADATA_VERSION not in versions.finalized_features
 
 
@@ -224,25 +224,25 @@ async def test_the_quorum_by_a_broker_and_by_the_controllers(cluster: Sandbox, p
         return quorum.leader_id, quorum.leader_epoch
 
     await until_equal(leads, lambda: ((leader := quorum_leader(controllers)).id, leader.epoch))
-    told = await describe_quorum(any_broker(pool, Lane.FORWARD))
-    assert {voter.id for voter in told.quorum.voters} == {101, 102, 103}
-    assert {observer.id for observer in told.quorum.observers} == {1, 2, 3}
-    ages = [replica.caught_up_age_s for replica in (*told.quorum.voters, *told.quorum.observers)]
+    response = await describe_quorum(any_broker(pool, Lane.FORWARD))
+    assert {voter.id for voter in response.quorum.voters} == {101, 102, 103}
+    assert {observer.id for observer in response.quorum.observers} == {1, 2, 3}
+    ages = [replica.caught_up_age_s for replica in (*response.quorum.voters, *response.quorum.observers)]
     assert all(age is not None and 0 <= age < TIMEOUT_S for age in ages)
     addresses = parse_addresses(cluster.bootstrap_controllers, "controllers")
-    assert {next(iter(by_name.values())) for by_name in told.listeners.values()} == set(addresses)
-    asked = BrokerPool(addresses)
+    assert {next(iter(by_name.values())) for by_name in response.listeners.values()} == set(addresses)
+    own_pool = BrokerPool(addresses)
     try:
         for address in addresses:
-            link = asked.link(address, Lane.READ, timeout_s=TIMEOUT_S)
+            link = own_pool.link(address, Lane.READ, timeout_s=TIMEOUT_S)
             assert infer_release((await api_versions(link)).ranges) == "4.4"
-            if address in told.listeners[told.quorum.leader_id].values():
-                assert (await describe_quorum(link)).quorum.leader_id == told.quorum.leader_id
+            if address in response.listeners[response.quorum.leader_id].values():
+                assert (await describe_quorum(link)).quorum.leader_id == response.quorum.leader_id
             else:
                 with pytest.raises(NotQuorumLeaderError):
                     await describe_quorum(link)
     finally:
-        await asked.close()
+        await own_pool.close()
 
 
 @pytest.mark.zookeeper
@@ -255,11 +255,13 @@ async def test_what_zookeeper_brokers_do_not_know(pool: BrokerPool, topic: str) 
 
 @pytest.mark.kraft
 async def test_eligible_leaders(cluster: Sandbox, pool: BrokerPool, topic: str) -> None:
-    told = await describe_topic_partitions(any_broker(pool), topic)
-    rows = {row.index: PartitionSeen(row.leader, row.replicas, frozenset(row.isr)) for row in told.partitions}
+    response = await describe_topic_partitions(any_broker(pool), topic)
+    rows = {
+        row.index: PartitionSeen(row.leader, row.replicas, frozenset(row.isr)) for row in response.partitions
+    }
     assert rows == Librdkafka(cluster.bootstrap_servers).topic(topic)
-    assert all(row.eligible == () for row in told.partitions)
-    assert told.id == (await until_there(any_broker(pool), topic)).id
+    assert all(row.eligible == () for row in response.partitions)
+    assert response.id == (await until_there(any_broker(pool), topic)).id
     with pytest.raises(RequestError, match="no such topic"):
         await describe_topic_partitions(any_broker(pool), f"{topic}-absent")
 
@@ -267,9 +269,9 @@ async def test_eligible_leaders(cluster: Sandbox, pool: BrokerPool, topic: str) 
 @pytest.mark.both_kinds
 async def test_configurations(cluster: Sandbox, pool: BrokerPool, topic: str) -> None:
     absent, key = f"{topic}-absent", "min.insync.replicas"
-    told = await describe_topic_configs(any_broker(pool, Lane.BULK), [topic, absent], [key])
-    assert isinstance(told[absent], RequestError)
-    values = told[topic]
+    results = await describe_topic_configs(any_broker(pool, Lane.BULK), [topic, absent], [key])
+    assert isinstance(results[absent], RequestError)
+    values = results[topic]
     assert not isinstance(values, RequestError)
     assert set(values) == {key}
     assert (values[key].value, values[key].source, values[key].type) == (
@@ -297,10 +299,10 @@ async def test_sizes_and_offsets(cluster: Sandbox, pool: BrokerPool, topic: str)
     follower = next(number for number in (1, 2, 3) if number != leader)
     refused = (await list_offsets(broker(pool, follower), {topic: [2]}, OffsetSpec.LATEST))[topic][2]
     assert isinstance(refused, RequestError)
-    told = await describe_log_dirs(broker(pool, leader, Lane.BULK))
-    assert told.replica_bytes[topic][2] > 10_000
-    assert set(told.replica_bytes[topic]) == set(range(6))
-    (directory,) = told.directories
+    response = await describe_log_dirs(broker(pool, leader, Lane.BULK))
+    assert response.replica_bytes[topic][2] > 10_000
+    assert set(response.replica_bytes[topic]) == set(range(6))
+    (directory,) = response.directories
     assert directory.error is None
     assert directory.total_bytes is not None
     assert directory.usable_bytes is not None

@@ -85,8 +85,10 @@ def test_a_state_is_on_the_screen_soon_after_the_worker_tells_it(
     for action, state in (("pause", "paused"), ("resume", "running")) * 3:
         with Watch({"worker": lambda: connect.states(SINK)}) as watch:
             connect.ask(f"/connectors/{SINK}/{action}", method="PUT")
-            told = watch.first(lambda states, state=state: states[:1] == [state.upper()], SERVER_PATIENCE_S)
-            took.append(console.wait_for(row(SINK, state), since=told.at))
+            observed = watch.first(
+                lambda states, state=state: states[:1] == [state.upper()], SERVER_PATIENCE_S
+            )
+            took.append(console.wait_for(row(SINK, state), since=observed.at))
     shown = ", ".join(f"{each:.2f} s" for each in took)
     report("a connector's state on the screen, after the worker's own answer", shown, f"under {SHOWN_S} s")
     assert max(took) < SHOWN_S
@@ -114,8 +116,8 @@ def test_a_sink_that_fails_is_understood_and_mended(connect: WithConnect) -> Non
     done, at = connect.real.done, connect.at
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
     assert "task 0 failed: Unrecognized token 'shipment'" in done("connector", "describe", FAILING_SINK, *at)
-    said = connect.real.refused(4, "connector", "restart", FAILING_SINK, *at)
-    assert "restarted and failed again: Unrecognized token 'shipment'" in said
+    refusal = connect.real.refused(4, "connector", "restart", FAILING_SINK, *at)
+    assert "restarted and failed again: Unrecognized token 'shipment'" in refusal
     assert f"{FAILING_SINK} was changed and is running." in done("connector", "edit", FAILING_SINK, TEXT, *at)
 
 
@@ -129,8 +131,8 @@ def test_what_a_connector_is_told_it_does(connect: WithConnect) -> None:
     assert f"{SINK} is stopped." in done("connector", "stop", SINK, "--confirm", SINK, *at)
     offset = ("--offset", f"{TOPIC}:0=7", "--confirm", SINK)
     assert f"{SINK} is set to these offsets." in done("connector", "set-offsets", SINK, *offset, *at)
-    told = json.loads(done("connector", "offsets", SINK, "--json", *at))["offsets"]
-    assert told == [
+    offsets = json.loads(done("connector", "offsets", SINK, "--json", *at))["offsets"]
+    assert offsets == [
         {"partition": {"kafka_topic": TOPIC, "kafka_partition": 0}, "offset": {"kafka_offset": 7}}
     ]
     assert f"{SINK} is reset." in done("connector", "reset-offsets", SINK, "--confirm", SINK, *at)
@@ -162,7 +164,7 @@ def test_a_connector_is_made_of_a_file_that_it_accepts(connect: WithConnect, tmp
 
 def test_planted_secrets_are_nowhere(connect: WithConnect, console: Terminal, tmp_path: Path) -> None:
     """A password by its name, one in an address, and one that a trace repeats."""
-    file, real, said = tmp_path / "planted.json", connect.real, list[str]()
+    file, real, outputs = tmp_path / "planted.json", connect.real, list[str]()
     config = {
         "connector.class": "FileStreamSinkConnector",
         "topics": TOPIC,
@@ -180,18 +182,18 @@ def test_planted_secrets_are_nowhere(connect: WithConnect, console: Terminal, tm
         ("describe", "planted", "--json"),
     ):
         ran = real.ktui("connector", *words, *connect.at, "--log-level", "debug")
-        said += [ran.stdout, ran.stderr]
+        outputs += [ran.stdout, ran.stderr]
     assert connect.ask("/connectors/planted/config")["access.key"] == PLANTED
-    assert "/nowhere/***/out" in said[-2]
+    assert "/nowhere/***/out" in outputs[-2]
     console.wait_for(row("planted", "failed"))
     console.press(":connector planted", "enter")
     console.wait_for("/nowhere/***/out")
     console.press("e")
     console.wait_for("Configuration of planted")
-    said.append(console.screen())
+    outputs.append(console.screen())
     kept = [path.read_text() for folder in (real.state, tmp_path / "state") for path in folder.rglob("*.*")]
     assert len(kept) >= 2
-    assert not [text for text in (*said, *kept) if PLANTED in text]
+    assert not [text for text in (*outputs, *kept) if PLANTED in text]
 
 
 @pytest.mark.matrix

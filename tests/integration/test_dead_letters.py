@@ -77,8 +77,12 @@ def test_causes_counts_and_targets_by_the_headers_of_spring_quarkus_and_streams(
     write(servers, originals)
     for name, headers_of in writers.items():
         own = () if headers_of is streams_headers else (TRACE,)
-        told = (headers_of(name, 1, n, "com.shop.Unknown", f"no customer c{n}") for n in range(counts[name]))
-        write(servers, (Written(dlq, 0, b"k%d" % n, b"\0%d" % n, (*own, *one)) for n, one in enumerate(told)))
+        headers = (
+            headers_of(name, 1, n, "com.shop.Unknown", f"no customer c{n}") for n in range(counts[name])
+        )
+        write(
+            servers, (Written(dlq, 0, b"k%d" % n, b"\0%d" % n, (*own, *one)) for n, one in enumerate(headers))
+        )
     group, first = f"reports-{uuid4().hex[:8]}", next(iter(writers))
     reader = Consumer({"bootstrap.servers": servers, "group.id": group})
     while_it_passes(lambda: reader.commit(offsets=[TopicPartition(first, 1, 1)], asynchronous=False))
@@ -114,8 +118,8 @@ def test_describe_says_that_a_topic_holds_dead_letters(real: Real) -> None:
         real.cluster.bootstrap_servers,
         [letter, Written(ordinary, 0, b"k", b"v"), Written(named, 0, b"k", b"v")],
     )
-    told = real.done("topic", "describe", named, vague, ordinary)
-    assert [line.strip() for line in told.splitlines() if "dead letters" in line] == [
+    output = real.done("topic", "describe", named, vague, ordinary)
+    assert [line.strip() for line in output.splitlines() if "dead letters" in line] == [
         f"contains dead letters, judging by the topic name (see ktui dlq causes {named})",
         f"contains dead letters, written by Spring Kafka (see ktui dlq causes {vague})",
     ]
@@ -257,12 +261,12 @@ def test_by_keyboard_from_the_topic_to_sent_back_and_stopped(real: Real, new_top
     real.client.create(dlq, 1, 3)
     records = [Written(target, 0, b"c%d" % n, b'{"order": %d}' % n) for n in range(3_000)]
     write(servers, records)
-    told = (
+    all_headers = (
         spring_headers(target, 0, n, "com.shop.Unknown", f"no customer c{n}") for n in range(len(records))
     )
     write(
         servers,
-        (one._replace(topic=dlq, headers=headers) for one, headers in zip(records, told, strict=True)),
+        (one._replace(topic=dlq, headers=headers) for one, headers in zip(records, all_headers, strict=True)),
     )
     with Terminal(ktui("-b", servers, "--topic", dlq), columns=110, rows=34, env=real.env) as terminal:
         terminal.wait_for("dead letters, written by Spring Kafka", SERVER_PATIENCE_S)

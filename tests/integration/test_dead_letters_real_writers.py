@@ -39,8 +39,8 @@ def connect(tmp_path_factory: pytest.TempPathFactory) -> Iterator[WithConnect]:
 
 
 def causes(real: Real, topic: str) -> list[dict[str, Any]]:
-    told: list[dict[str, Any]] = json.loads(real.done("dlq", "causes", topic, "--json"))["causes"]
-    return told
+    found: list[dict[str, Any]] = json.loads(real.done("dlq", "causes", topic, "--json"))["causes"]
+    return found
 
 
 def wait_for_records(real: Real, topic: str, count: int) -> list[Written]:
@@ -181,8 +181,8 @@ def test_without_the_right_to_transactional_ids_it_is_said_beforehand(secured: S
             "SASL", secured.way("guest"), "dlq", "send-back", "orders-dlt", "--wait", "0", "--json", *words
         )
         assert ran.returncode == 0, ran.stderr
-        told: dict[str, Any] = json.loads(ran.stdout)
-        return told
+        document: dict[str, Any] = json.loads(ran.stdout)
+        return document
 
     plan = as_guest()
     assert (plan["state"], plan["transactions"]) == ("planned", False)

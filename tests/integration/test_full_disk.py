@@ -73,8 +73,8 @@ def brokers(disk: SmallDisk) -> Iterator[str]:
     ktui = (sys.executable, "-m", "ktui", "sandbox")
     place = ("--data-dir", str(disk.folder / "kraft"))
     try:
-        told = disk.run(*ktui, "up", "--brokers", "1", "--controllers", "1", *place)
-        yield told.split()[-1]
+        result = disk.run(*ktui, "up", "--brokers", "1", "--controllers", "1", *place)
+        yield result.split()[-1]
     finally:
         disk.run(*ktui, "down", *place)
 

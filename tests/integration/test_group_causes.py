@@ -77,18 +77,18 @@ def wrongs(made: Sequence[Sick], servers: str) -> list[str]:
 
 def is_right(sick: Sick, found: Sequence[Finding]) -> bool:
     """This cause once, at the right place, and no other but those that it has as well."""
-    told = [one for one in found if one.cause is sick.cause]
+    reported = [one for one in found if one.cause is sick.cause]
     others = {one.cause for one in found} - {sick.cause} - sick.besides
-    if len(told) != 1 or others:
+    if len(reported) != 1 or others:
         return False
-    (one,) = told
+    (one,) = reported
     pairs = (
         (sick.partition, one.partition),
         (sick.offset, one.offset),
         (sick.producer_id, one.producer_id),
         (sick.key, one.key),
     )
-    return all(expected in (None, is_told) for expected, is_told in pairs)
+    return all(expected in (None, is_reported) for expected, is_reported in pairs)
 
 
 def kinds_of(cluster: Sandbox) -> tuple[Kind, ...]:
@@ -119,8 +119,8 @@ def test_each_cause_is_told(healed: Sandbox, tmp_path: Path, turn: int) -> None:
         trouble = by_cause.pop(LagCause.BROKER_TROUBLE)
         assert wrongs(list(by_cause.values()), healed.bootstrap_servers) == []
         lose_broker_3(healed, trouble)
-        told = json.loads(Real.of(healed, tmp_path).done("group", "why", trouble.group, "--json"))
-        assert [(one["cause"], one["topic"], one["partition"]) for one in told["causes"]] == [
+        document = json.loads(Real.of(healed, tmp_path).done("group", "why", trouble.group, "--json"))
+        assert [(one["cause"], one["topic"], one["partition"]) for one in document["causes"]] == [
             ("broker-trouble", trouble.group, 1)
         ]
         healed.up()

@@ -47,11 +47,11 @@ class Group:
 
     def offsets(self) -> dict[int, int]:
         """Of its topic, as librdkafka sees them; partitions without one are absent."""
-        asked = [ConsumerGroupTopicPartitions(self.name)]
-        told = self.admin.list_consumer_group_offsets(asked)[self.name].result(WITHIN_S)
+        request = [ConsumerGroupTopicPartitions(self.name)]
+        response = self.admin.list_consumer_group_offsets(request)[self.name].result(WITHIN_S)
         return {
             part.partition: part.offset
-            for part in told.topic_partitions
+            for part in response.topic_partitions
             if part.topic == self.topic and part.offset >= 0
         }
 
@@ -87,20 +87,20 @@ def group(cluster: Sandbox, tmp_path: Path) -> Iterator[Group]:
 
 
 def test_a_reset_is_a_dry_run_unless_told_otherwise(group: Group) -> None:
-    told = group.real.ktui("group", "reset", group.name, "--to-earliest")
-    assert told.returncode == 0, told.stderr
-    first, second = told.stdout.splitlines()
+    result = group.real.ktui("group", "reset", group.name, "--to-earliest")
+    assert result.returncode == 0, result.stderr
+    first, second = result.stdout.splitlines()
     assert first.startswith(f"{group.topic} 0   3 → 0   new lag 10   next: 20")
     assert second.startswith(f"{group.topic} 1   2 → 0   new lag 10   next: 20")
-    assert "nothing was changed" in told.stderr
+    assert "nothing was changed" in result.stderr
     assert group.offsets() == {0: 3, 1: 2}
     assert not (group.real.state / "ktui" / "audit.jsonl").exists()
 
 
 def test_offsets_are_set_and_a_consumer_goes_on_there(group: Group) -> None:
     real = group.real
-    said = real.done("group", "reset", group.name, "--to-latest", "--execute")
-    assert said == f"Reset the offsets of {group.name} in 2 partitions.\n"
+    output = real.done("group", "reset", group.name, "--to-latest", "--execute")
+    assert output == f"Reset the offsets of {group.name} in 2 partitions.\n"
     assert group.offsets() == {0: 10, 1: 10}
     real.done("group", "reset", group.name, "--shift-by", "-4", "--topic", f"{group.topic}:1", "--execute")
     assert group.offsets() == {0: 10, 1: 6}

@@ -48,13 +48,13 @@ def test_one_record_is_skipped_that_stands_behind_aborted_ones(group: Group) -> 
     write_transactions(group, False, True)
     group.commit({(group.topic, 0): 10})
     words = ("group", "reset-offsets", group.name, "--skip-record", "--topic", f"{group.topic}:0")
-    told = group.real.ktui(*words)
-    assert told.returncode == 0, told.stderr
+    result = group.real.ktui(*words)
+    assert result.returncode == 0, result.stderr
     # Ten records, two aborted ones and their marker.
-    assert "offset 13: 20" in told.stderr
-    assert "key a." in told.stderr
-    assert told.stdout.startswith(f"{group.topic} 0   10 → 14   new lag 2   next: 20")
-    assert told.stdout.endswith("key b\n")
+    assert "offset 13: 20" in result.stderr
+    assert "key a." in result.stderr
+    assert result.stdout.startswith(f"{group.topic} 0   10 → 14   new lag 2   next: 20")
+    assert result.stdout.endswith("key b\n")
     group.real.done(*words, "--execute")
     assert group.offsets() == {0: 14, 1: 2}
     assert group.next_record(0) == 14
@@ -68,9 +68,9 @@ def test_who_writes_to_a_topic_and_whose_transaction_is_open(group: Group) -> No
     writer.begin_transaction()
     writer.produce(group.topic, b"value", partition=1)
     writer.flush(WITHIN_S)
-    told = json.loads(group.real.done("topic", "producers", group.topic, "--json"))
+    document = json.loads(group.real.done("topic", "producers", group.topic, "--json"))
     writer.abort_transaction(WITHIN_S)
-    second, first = told["producers"]
+    second, first = document["producers"]
     assert (first["transactional_id"], first["transaction_state"]) == (
         f"writer-of-{group.topic}", "CompleteCommit"
     )  # fmt: skip
@@ -79,7 +79,7 @@ def test_who_writes_to_a_topic_and_whose_transaction_is_open(group: Group) -> No
     )  # fmt: skip
     assert [(one["partition"], one["open_since_offset"]) for one in second["partitions"]] == [(1, 10)]
     assert second["partitions"][0]["transaction_status"] == "live"
-    assert told["faults"] == []
+    assert document["faults"] == []
 
 
 def test_offsets_are_saved_and_set_again(group: Group, tmp_path: Path) -> None:

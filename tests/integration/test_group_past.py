@@ -166,7 +166,9 @@ def test_the_lag_of_the_past_is_what_its_consumer_saw(real: Real, mode: SandboxM
 def lag_of(consumer: Consumer, topic: str) -> int:
     parts = [TopicPartition(topic, index) for index in (0, 1)]
     ends = [consumer.get_watermark_offsets(part)[1] for part in parts]
-    return sum(end - max(0, told.offset) for end, told in zip(ends, consumer.committed(parts), strict=True))
+    return sum(
+        end - max(0, reported.offset) for end, reported in zip(ends, consumer.committed(parts), strict=True)
+    )
 
 
 def test_ends_of_transactions_and_what_was_deleted_are_no_lag(real: Real) -> None:
@@ -202,9 +204,11 @@ def test_a_static_member_restarts_and_a_group_changes_its_protocol(real: Real, m
             with closing(consumer_of(real, f"{group}-{topic}", **some)) as consumer:
                 consumer.subscribe([topic])
                 wait_until(lambda: consumer.poll(0.1) is None and consumer.assignment(), WITHIN_S, "it reads")
-        told = [(event.kind, event.new_type) for event in group_events(history_of(real, f"{group}-{topic}"))]
+        events = [
+            (event.kind, event.new_type) for event in group_events(history_of(real, f"{group}-{topic}"))
+        ]
         # Of a log that others have had compacted the beginning is not known.
-        return [one for one in told if one[0] is not GroupEventKind.CREATED]
+        return [one for one in events if one[0] is not GroupEventKind.CREATED]
 
     static = {"group.instance.id": "one"}
     moved = (GroupEventKind.REBALANCED, None)
@@ -227,9 +231,9 @@ def test_all_commits_are_found_that_compaction_has_left_alone(real: Real) -> Non
             made.append(len(made))
             part = TopicPartition("read", 0, made[-1], metadata="x" * 4_000)
             consumer.commit(offsets=[part], asynchronous=False)
-        told = past_of(real, group)
-        assert told.reason is None
-        return [commit.offset for commit in told.commits["read", 0] if commit.offset is not None]
+        result = past_of(real, group)
+        assert result.reason is None
+        return [commit.offset for commit in result.commits["read", 0] if commit.offset is not None]
 
     wait_until(lambda: len(past()) < len(made), WITHIN_S, "a part is compacted")
     found = past()

@@ -41,7 +41,7 @@ def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("hurried")
 def test_a_stuck_group_is_wrong_until_it_gets_on(cluster: Sandbox) -> None:
     """Nobody looks at groups meanwhile."""
-    pictures: list[ClusterState] = []
+    states: list[ClusterState] = []
     with SickGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})
@@ -49,19 +49,19 @@ def test_a_stuck_group_is_wrong_until_it_gets_on(cluster: Sandbox) -> None:
         wait_until(lambda: groups.committed(name, 1) == 7, SERVER_PATIENCE_S, f"{name} stands at the record")
         key = f"group-stuck:{name}"
         feed = Feed(target(cluster.bootstrap_servers))
-        feed.start(pictures.append)
+        feed.start(states.append)
         try:
             wait_until(
-                lambda: bool(pictures) and key in pictures[-1].problems.by_key,
+                lambda: bool(states) and key in states[-1].problems.by_key,
                 SERVER_PATIENCE_S,
                 "it is stuck",
             )
-            problem = pictures[-1].problems.by_key[key]
+            problem = states[-1].problems.by_key[key]
             assert problem.severity is Severity.RED
             assert (problem.effect.records or 0) >= 13
             leave()
             groups.join(KINDS[0], name)
-            wait_until(lambda: key not in pictures[-1].problems.by_key, SERVER_PATIENCE_S, "it is well")
+            wait_until(lambda: key not in states[-1].problems.by_key, SERVER_PATIENCE_S, "it is well")
         finally:
             feed.stop()
 
@@ -74,9 +74,9 @@ def feed(cluster: Sandbox, hurried: None) -> Feed:
 @pytest.fixture
 def picture(feed: Feed) -> Iterator[Callable[[], ClusterState]]:
     """Run the feed, and return its newest picture."""
-    pictures = [ClusterState()]
-    feed.start(pictures.append)
-    yield lambda: pictures[-1]
+    states = [ClusterState()]
+    feed.start(states.append)
+    yield lambda: states[-1]
     feed.stop()
 
 

@@ -71,20 +71,24 @@ def consuming(cluster: Sandbox, group: str, topic: str, **settings: Any) -> Iter
 def test_members_offsets_and_lag_of_a_live_group(cluster: Sandbox, topic: str) -> None:
     group = f"live-{topic}"
     with consuming(cluster, group, topic):
-        told = described(cluster, group)
-        assert (told["type"], told["protocol"], told["state"]) == ("classic", "consumer", "Stable")
-        (member,) = told["members"]
+        document = described(cluster, group)
+        assert (document["type"], document["protocol"], document["state"]) == (
+            "classic",
+            "consumer",
+            "Stable",
+        )
+        (member,) = document["members"]
         assert (member["client_id"], member["host"]) == ("reader-1", "127.0.0.1")
         assert member["assigned"] == {topic: [0, 1, 2]}
-        assert [(p["partition"], p["committed"], p["end"], p["lag"]) for p in told["partitions"]] == [
+        assert [(p["partition"], p["committed"], p["end"], p["lag"]) for p in document["partitions"]] == [
             (0, 4, 10, 6),
             (1, None, 10, None),
             (2, None, 10, None),
         ]
-        assert told["lag"] == 6
+        assert document["lag"] == 6
     wait_until(lambda: described(cluster, group)["state"] == "Empty", WITHIN_S, "its member has left")
-    told = described(cluster, group)
-    assert (told["members"], told["lag"]) == ([], 6)
+    document = described(cluster, group)
+    assert (document["members"], document["lag"]) == ([], 6)
     listed = json.loads(shell(cluster, "list", "--json").stdout)["groups"]
     assert {one["name"]: one["state"] for one in listed}[group] == "Empty"
 
@@ -93,10 +97,14 @@ def test_members_offsets_and_lag_of_a_live_group(cluster: Sandbox, topic: str) -
 def test_a_group_of_the_new_protocol(cluster: Sandbox, topic: str) -> None:
     group = f"new-{topic}"
     with consuming(cluster, group, topic, **{"group.protocol": "consumer"}):
-        told = described(cluster, group)
-        assert (told["type"], told["state"], told["assignor"]) == ("consumer", "Stable", "uniform")
-        assert told["members"][0]["assigned"] == {topic: [0, 1, 2]}
-        assert told["lag"] == 6
+        document = described(cluster, group)
+        assert (document["type"], document["state"], document["assignor"]) == (
+            "consumer",
+            "Stable",
+            "uniform",
+        )
+        assert document["members"][0]["assigned"] == {topic: [0, 1, 2]}
+        assert document["lag"] == 6
 
 
 def test_a_group_that_is_not_there(cluster: Sandbox) -> None:

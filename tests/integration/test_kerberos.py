@@ -95,9 +95,9 @@ def config(secured: Secured, options: str, name: str) -> Path:
 def test_with_a_key_table_and_with_tickets(centre: Centre, kerberized: Secured) -> None:
     keytab = centre.keytab_of(ADMIN)
     by_tickets = config(kerberized, "useTicketCache=true", "tickets")
-    said = kerberized.refused(2, "SASL", by_tickets, "status")
-    assert "cannot get a Kerberos ticket" in said
-    assert said.endswith("run kinit")
+    refusal = kerberized.refused(2, "SASL", by_tickets, "status")
+    assert "cannot get a Kerberos ticket" in refusal
+    assert refusal.endswith("run kinit")
     options = f'useKeyTab=true keyTab="{keytab}" principal="{ADMIN}@{REALM}"'
     does_it_all(kerberized, "SASL", config(kerberized, options, "table"), "by-key-table")
     centre.get_ticket(ADMIN, keytab)

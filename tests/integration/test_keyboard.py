@@ -162,8 +162,8 @@ def test_a_topic_is_created_and_deleted_by_keys_only(watched: WatchedCluster, co
     seen = watched.client.topic(name)
     assert len(seen) == 4
     assert all(sorted(partition.replicas) == [1, 2] for partition in seen.values())
-    asked = {"retention.ms": "129600000", "max.message.bytes": "123456"}
-    assert asked.items() <= watched.client.settings(name).items()
+    requested = {"retention.ms": "129600000", "max.message.bytes": "123456"}
+    assert requested.items() <= watched.client.settings(name).items()
     assert watched.client.settings(name).get("min.insync.replicas", "1") == "1"
     console.wait_for(lambda lines: lines[2].startswith(name), 15)
 
@@ -184,9 +184,11 @@ def test_a_topic_is_created_and_deleted_by_keys_only(watched: WatchedCluster, co
 
 @pytest.mark.thorough
 def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(watched: WatchedCluster) -> None:
-    asked_for = new_name()
-    ask_for(watched, asked_for)
-    wait_until(lambda: watched.client.topic(asked_for), 20, "this cluster creates topics that are asked for")
+    requested_name = new_name()
+    ask_for(watched, requested_name)
+    wait_until(
+        lambda: watched.client.topic(requested_name), 20, "this cluster creates topics that are asked for"
+    )
     name = new_name()
     watched.client.create(name, 2, 2)
     with watched.console() as watching, watched.console() as deleting:
@@ -205,7 +207,7 @@ def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(watched: Wa
         assert watching.poll() is None
         assert deleting.poll() is None
     assert name not in watched.topics()
-    watched.client.delete(asked_for)
+    watched.client.delete(requested_name)
 
 
 @pytest.mark.thorough

@@ -67,8 +67,8 @@ def console(connect: WithConnect, report: Report) -> Iterator[Console]:
 
 
 def status(connect: WithConnect) -> Mapping[str, Any]:
-    told = json.loads(connect.real.ktui("status", "--json", *connect.at).stdout)["wrong"]
-    return {f"{each['severity']} {each['key']}": each for each in told if each["severity"] != "note"}
+    reported = json.loads(connect.real.ktui("status", "--json", *connect.at).stdout)["wrong"]
+    return {f"{each['severity']} {each['key']}": each for each in reported if each["severity"] != "note"}
 
 
 def test_a_task_and_a_connector_fail_and_are_mended(connect: WithConnect, console: Console) -> None:
@@ -82,9 +82,12 @@ def test_a_task_and_a_connector_fail_and_are_mended(connect: WithConnect, consol
     connect.fail_connector("lost")
     failed_at, lost = time.time(), "amber connector-failed:lost"
     assert console.wait("a connector fails", row, lost)[lost].since == pytest.approx(failed_at, abs=SLACK_S)
-    told = status(connect)
-    assert (told[row]["since"], told[row]["next"]) == (since, f"ktui connector restart {FAILING_SINK}")
-    assert told[lost]["since"] is not None
+    reported = status(connect)
+    assert (reported[row]["since"], reported[row]["next"]) == (
+        since,
+        f"ktui connector restart {FAILING_SINK}",
+    )
+    assert reported[lost]["since"] is not None
     connect.real.done("connector", "edit", FAILING_SINK, TEXT, *connect.at)
     connect.ask("/connectors/lost", method="DELETE")
     console.wait("both are mended")
@@ -124,5 +127,5 @@ def test_a_worker_is_gone_and_its_connectors_are_said_to_run(
 
 def workers_of(connect: WithConnect, name: str) -> list[str]:
     """Of the connector, then of its tasks."""
-    told = connect.ask(f"/connectors/{name}/status")
-    return [told["connector"]["worker_id"], *(task["worker_id"] for task in told["tasks"])]
+    response = connect.ask(f"/connectors/{name}/status")
+    return [response["connector"]["worker_id"], *(task["worker_id"] for task in response["tasks"])]

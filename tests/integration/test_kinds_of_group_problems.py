@@ -192,8 +192,8 @@ def test_groups_go_wrong_and_get_well(
             rows = console.wait("all are ill", lambda rows: all(_is_dated(rows.get(row)) for row in wanted))
             report("groups in trouble are in the list", f"{time.monotonic() - began:.1f} s")
             _check(ill, rows)
-            told = json.loads(real.ktui("status", "--json", "--groups", "30s").stdout)["wrong"]
-            by_row = {f"{each['severity']} {each['key']}": each for each in told}
+            problems = json.loads(real.ktui("status", "--json", "--groups", "30s").stdout)["wrong"]
+            by_row = {f"{each['severity']} {each['key']}": each for each in problems}
             assert {*_about_groups(by_row)} == wanted
             for row in wanted:
                 name = row.rpartition(":")[2]

@@ -89,8 +89,12 @@ def test_a_broker_says_goodbye(watcher: Watcher) -> None:
     cluster.inject_fault(FaultAction.STOP, "broker-3")
     (problem,) = watcher.wait("a broker says goodbye", "amber broker-missing:3").counted_problems
     assert (problem.next, problem.is_at_least, problem.effect.offline) == (SuggestedAction.START, False, 0)
-    (told,) = watcher.status().values()
-    assert (told["key"], told["severity"], told["next"]) == ("broker-missing:3", "amber", "start broker 3")
+    (reported,) = watcher.status().values()
+    assert (reported["key"], reported["severity"], reported["next"]) == (
+        "broker-missing:3",
+        "amber",
+        "start broker 3",
+    )
     watcher.comes_late("amber broker-missing:3")
     if cluster.zookeeper is None:
         watcher.comes_late("amber broker-missing:3", live_log=True)
@@ -161,9 +165,9 @@ def test_a_topic_has_one_copy(watcher: Watcher) -> None:
     try:
         view = watcher.wait_for("a topic has one copy", lambda view: "one-copy:single" in view.by_key)
         assert not view.counted_problems
-        told = watcher.listed()["one-copy:single"]
-        assert told["severity"] == "note"
-        watcher.real.done(*shlex.split(told["next"])[1:], "--execute")
+        problem = watcher.listed()["one-copy:single"]
+        assert problem["severity"] == "note"
+        watcher.real.done(*shlex.split(problem["next"])[1:], "--execute")
         watcher.wait_for("it has two", lambda view: "one-copy:single" not in view.by_key)
     finally:
         watcher.real.client.delete("single")
@@ -178,8 +182,8 @@ def test_leaders_are_away(watcher: Watcher) -> None:
             lambda view: not view.counted_problems and str(ProblemKind.LEADERS_AWAY) in view.by_key,
         )
         assert (view.by_key["leaders-away"].effect.count or 0) >= 2
-        told = watcher.listed()["leaders-away"]
-        watcher.real.done(*shlex.split(told["next"])[1:])
+        problem = watcher.listed()["leaders-away"]
+        watcher.real.done(*shlex.split(problem["next"])[1:])
         watcher.wait_for(
             "they are back", lambda view: not view.counted_problems and "leaders-away" not in view.by_key
         )

@@ -90,10 +90,10 @@ def test_lag_and_loss_are_what_a_consumer_meets_after_retention_was_quicker(
     for done in admin.delete_records([TopicPartition(topic, 0, deleted_to)]).values():
         done.result(SERVER_PATIENCE_S)
 
-    told = described(cluster, group)
+    document = described(cluster, group)
     now = time.time()
     met = read_on(cluster, group, topic, 3)
-    parts = {part["partition"]: part for part in told["partitions"]}
+    parts = {part["partition"]: part for part in document["partitions"]}
     for partition, part in parts.items():
         offsets = met.get(partition, [])
         assert part["lag"] == len(offsets)
@@ -101,8 +101,8 @@ def test_lag_and_loss_are_what_a_consumer_meets_after_retention_was_quicker(
         assert part["start"] == (deleted_to if partition == 0 else 0)
     ages = [AGE_S - deleted_to, AGE_S - COMMITTED, 0]
     assert [parts[n]["behind_s"] for n in range(3)] == pytest.approx(ages, abs=30)
-    assert (told["lag"], told["lost"]) == (sum(map(len, met.values())), deleted_to - COMMITTED)
-    assert now - told["behind_s"] == pytest.approx(now - ages[1], abs=30)
+    assert (document["lag"], document["lost"]) == (sum(map(len, met.values())), deleted_to - COMMITTED)
+    assert now - document["behind_s"] == pytest.approx(now - ages[1], abs=30)
 
 
 @pytest.mark.thorough
@@ -124,8 +124,8 @@ def test_ends_of_transactions_are_no_lag_and_open_ones_are_told(cluster: Sandbox
     producer.produce(topic, b"x", partition=0, timestamp=old_ms)
     producer.flush(SERVER_PATIENCE_S)
     write(cluster, topic, 0, 3)
-    told = described(cluster, group)["partitions"][0]
-    assert (told["lag"], told["status"]) == (5, "OPEN TRANSACTION")
+    partition = described(cluster, group)["partitions"][0]
+    assert (partition["lag"], partition["status"]) == (5, "OPEN TRANSACTION")
     producer.abort_transaction(SERVER_PATIENCE_S)
 
 
@@ -133,5 +133,10 @@ def test_a_topic_made_anew(cluster: Sandbox, topic: str) -> None:
     group = f"beyond-{topic}"
     write(cluster, topic, 0, 3)
     commit(cluster, group, TopicPartition(topic, 0, 50))
-    told = described(cluster, group)["partitions"][0]
-    assert (told["lag"], told["lost"], told["behind_s"], told["status"]) == (None, None, None, "BEYOND END")
+    partition = described(cluster, group)["partitions"][0]
+    assert (partition["lag"], partition["lost"], partition["behind_s"], partition["status"]) == (
+        None,
+        None,
+        None,
+        "BEYOND END",
+    )

@@ -102,9 +102,9 @@ def test_wrong_servers_are_told_in_a_sentence_and_tried_again(
 def test_an_address_where_nothing_listens_and_one_without_a_name() -> None:
     # The empty label fails in the IDNA codec, so no DNS server is queried.
     cases = ((strangers.closed_port(), "refused"), ("no..such.invalid:9092", "name: does not resolve"))
-    for address, sentence in cases:
+    for address, message in cases:
         with Terminal(ktui("-b", address), columns=80, rows=24, keeps_bytes=True) as terminal:
-            terminal.wait_for(sentence)
+            terminal.wait_for(message)
             leave(terminal)
 
 

@@ -200,9 +200,9 @@ def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, contr
         assert (block["kind"], block["waits_for"]) == ("no-majority", sorted(killed))
         sandbox.inject_fault(FaultAction.KILL, f"controller-{living}")
         admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
-        asked = admin.create_topics([NewTopic("undecided", 1, 1)], request_timeout=UNDECIDED_S)
+        futures = admin.create_topics([NewTopic("undecided", 1, 1)], request_timeout=UNDECIDED_S)
         with pytest.raises(KafkaException) as refused:
-            asked["undecided"].result()
+            futures["undecided"].result()
         assert refused.value.args[0].code() in (KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT)
         assert "undecided" not in real.client.look().topics
     finally:

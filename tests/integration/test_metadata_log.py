@@ -91,13 +91,13 @@ def wait_until_equal(live: Live, sandbox: Sandbox) -> None:
     """Until the log and the brokers tell the same of every topic, and of every broker."""
     until = time.monotonic() + AGREE_S
     while True:
-        asked = asyncio.run(polled(sandbox))
+        polled_snapshot = asyncio.run(polled(sandbox))
         ours = live.snapshot
-        if facts(ours) == facts(asked) and states(ours) == states(asked):
+        if facts(ours) == facts(polled_snapshot) and states(ours) == states(polled_snapshot):
             return
         if time.monotonic() > until:
-            assert facts(ours) == facts(asked)
-            assert states(ours) == states(asked)
+            assert facts(ours) == facts(polled_snapshot)
+            assert states(ours) == states(polled_snapshot)
 
 
 @pytest.fixture
@@ -117,11 +117,11 @@ def work(healed: Sandbox) -> Iterator[LogWorkload]:
 def test_the_log_tells_what_brokers_tell_through_changes(cluster: Sandbox, changes: LogWorkload) -> None:
     with Live(log_target(cluster)) as live:
         live.wait(is_followed, 60)
-        asked, stood = whole_answers(live), noted_states(live)
+        responses, stood = whole_answers(live), noted_states(live)
         changes.run(15)
         wait_until_equal(live, cluster)
         if LogState.STALE not in stood:
-            assert whole_answers(live) == asked, (
+            assert whole_answers(live) == responses, (
                 "brokers were asked for everything while the log was followed"
             )
 
@@ -132,7 +132,7 @@ def test_the_log_tells_what_brokers_tell_through_changes_a_broker_s_death_and_a_
 ) -> None:
     with Live(log_target(healed)) as live:
         live.wait(is_followed, 60)
-        asked, stood = whole_answers(live), noted_states(live)
+        responses, stood = whole_answers(live), noted_states(live)
         work.run(20)
         wait_until_equal(live, healed)
         healed.inject_fault(FaultAction.KILL, "broker-2")
@@ -147,7 +147,7 @@ def test_the_log_tells_what_brokers_tell_through_changes_a_broker_s_death_and_a_
         wait_until_equal(live, healed)
         assert is_followed(live.snapshot)
         if LogState.STALE not in stood:
-            assert whole_answers(live) == asked, (
+            assert whole_answers(live) == responses, (
                 "brokers were asked for everything while the log was followed"
             )
 
@@ -256,9 +256,9 @@ def noted_events(live: Live) -> list[ClusterEvent]:
     assert log is not None
     sink = log._sink
 
-    def note(told: Sequence[ClusterEvent]) -> None:
-        events.extend(told)
-        sink(told)
+    def note(emitted: Sequence[ClusterEvent]) -> None:
+        events.extend(emitted)
+        sink(emitted)
 
     log._sink = note
     return events

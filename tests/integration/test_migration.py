@@ -49,10 +49,10 @@ def status(*arguments: str) -> dict[str, Any]:
     return found
 
 
-def wait_for(look: Callable[[], dict[str, Any]], fact: Callable[[dict[str, Any]], object]) -> dict[str, Any]:
+def wait_for(fetch: Callable[[], dict[str, Any]], fact: Callable[[dict[str, Any]], object]) -> dict[str, Any]:
     """Look until it is so."""
     until = time.monotonic() + TAKE_OVER_S
-    while not fact(found := look()):
+    while not fact(found := fetch()):
         assert time.monotonic() < until, found
         time.sleep(0.5)
     return found
@@ -63,22 +63,22 @@ def test_who_decides_and_how_far_the_copy_is(migrating: Sandbox) -> None:
         migrating.bootstrap_servers, str(migrating.bootstrap_controllers), str(migrating.zookeeper),
     )  # fmt: skip
     addresses = ("-b", servers, "-z", ensemble, "--bootstrap-controller", controllers)
-    told = wait_for(
+    document = wait_for(
         lambda: status(*addresses), lambda found: (found.get("migration") or {}).get("copied_offset")
     )
     host, _, port = controllers.rpartition(":")
     leader = RawQuorum(host, int(port)).ask()
     assert leader is not None
-    assert told["mode"] == "migrating"
-    assert told["controller"]["source"] == "quorum"
-    assert (told["controller"]["id"], told["controller"]["epoch"]) == (leader.id, leader.epoch)
-    assert told["migration"]["controller_id"] == leader.id
-    assert told["migration"]["zookeeper_brokers"] == [1, 2]
-    assert {broker["id"]: broker["state"] for broker in told["brokers"]} == {1: "up", 2: "up"}
-    assert told["counts"]["partitions"] == 3
+    assert document["mode"] == "migrating"
+    assert document["controller"]["source"] == "quorum"
+    assert (document["controller"]["id"], document["controller"]["epoch"]) == (leader.id, leader.epoch)
+    assert document["migration"]["controller_id"] == leader.id
+    assert document["migration"]["zookeeper_brokers"] == [1, 2]
+    assert {broker["id"]: broker["state"] for broker in document["brokers"]} == {1: "up", 2: "up"}
+    assert document["counts"]["partitions"] == 3
     later = wait_for(
         lambda: status(*addresses),
-        lambda found: found["migration"]["copied_offset"] > told["migration"]["copied_offset"],
+        lambda found: found["migration"]["copied_offset"] > document["migration"]["copied_offset"],
     )
     assert later["migration"]["copied_offset"] <= later["quorum"]["high_watermark"] + 50
     with PlainZooKeeper(ensemble) as plain:

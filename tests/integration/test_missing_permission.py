@@ -159,8 +159,8 @@ def test_rules_are_listed_as_an_independent_client_sees_them(guarded: Sandbox) -
 
 
 def test_what_may_be_done_is_what_the_cluster_allows(guarded: Sandbox) -> None:
-    told = document(guarded, "acl", "check", "User:ANONYMOUS", "--topic", GUARDED)["operations"]
-    answers = {one["operation"]: one["allowed"] for one in told}
+    operations = document(guarded, "acl", "check", "User:ANONYMOUS", "--topic", GUARDED)["operations"]
+    answers = {one["operation"]: one["allowed"] for one in operations}
     assert answers == {which: which != "Delete" for which in answers}
     why = shell(guarded, "acl", "check", "User:ANONYMOUS", "--topic", GUARDED).stdout
     assert f"Denied by: Deny User:* Delete on Topic {GUARDED}." in why
@@ -174,8 +174,10 @@ def test_rules_are_made_and_deleted_through_the_gate(guarded: Sandbox) -> None:
     made = shell(guarded, "acl", "create", *words)
     assert (made.returncode, made.stdout) == (0, "Created 2 ACLs.\n"), made.stderr
     assert "This is the first ACL on every Topic with the prefix team-" in made.stderr
-    asked = {("User:alice", "ALLOW", operation, "team-", "*") for operation in ("READ", "DESCRIBE_CONFIGS")}
-    wait_until(lambda: rules(guarded) - before == asked, SERVER_PATIENCE_S, "the rules are there")
+    requested = {
+        ("User:alice", "ALLOW", operation, "team-", "*") for operation in ("READ", "DESCRIBE_CONFIGS")
+    }
+    wait_until(lambda: rules(guarded) - before == requested, SERVER_PATIENCE_S, "the rules are there")
     again = shell(guarded, "acl", "create", *words)
     assert (again.returncode, "these ACLs already exist" in again.stderr) == (0, True)
     assert shell(guarded, "acl", "delete", *words, "--confirm", "User:bob").returncode == 3

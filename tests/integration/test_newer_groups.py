@@ -70,9 +70,9 @@ def test_a_share_group(real: Real) -> None:
     member.accept(topic_id, 0, 0, 3)
     member.accept(topic_id, 0, 6, 7)
 
-    told = described(real, "sharing")
-    assert (told["type"], told["state"]) == ("share", "Stable")
-    assert [one["assigned"] for one in told["members"]] == [{"shared": [0]}]
+    document = described(real, "sharing")
+    assert (document["type"], document["state"]) == ("share", "Stable")
+    assert [one["assigned"] for one in document["members"]] == [{"shared": [0]}]
     wait_until(
         lambda: part_of(real) == (0, 4, RECORDS, 4), WITHIN_S, "six are accepted, two behind open ones"
     )
@@ -101,8 +101,8 @@ def part_of(real: Real) -> tuple[int, int, int, int]:
 
 
 def id_of(real: Real, topic: str) -> bytes:
-    (told,) = json.loads(real.done("topic", "describe", topic, "--json"))["topics"]
-    return base64.urlsafe_b64decode(told["id"] + "==")
+    (reported,) = json.loads(real.done("topic", "describe", topic, "--json"))["topics"]
+    return base64.urlsafe_b64decode(reported["id"] + "==")
 
 
 def test_a_streams_group(real: Real) -> None:
@@ -110,9 +110,9 @@ def test_a_streams_group(real: Real) -> None:
     member = StreamsMember(port(real), "app", "streamed")
     wait_until(lambda: sorted(member.tasks()) == [0, 1, 2], WITHIN_S, "it has all tasks")
     member.tasks()
-    told = described(real, "app")
-    assert (told["type"], told["state"]) == ("streams", "Stable")
-    assert [one["assigned"] for one in told["members"]] == [{"streamed": [0, 1, 2]}]
+    document = described(real, "app")
+    assert (document["type"], document["state"]) == ("streams", "Stable")
+    assert [one["assigned"] for one in document["members"]] == [{"streamed": [0, 1, 2]}]
     assert "only be changed while the group is inactive" in real.refused(
         1, "group", "delete", "app", "--confirm", "app"
     )

@@ -126,9 +126,11 @@ def test_a_hanging_transaction_that_its_coordinator_never_saw_begin(broker: Secu
 def test_an_unknown_producer_is_hanging_only_if_no_id_can_be_hidden(broker: Secured, topic: str) -> None:
     def wait_for_guest(status: str, reason: str = "") -> None:
         def is_reported() -> bool:
-            told = run(broker, "topic", "producers", topic, as_guest=True)
-            reasons = " ".join(fault["reason"] for fault in told["faults"])
-            return told["producers"][0]["partitions"][0]["transaction_status"] == status and reason in reasons
+            result = run(broker, "topic", "producers", topic, as_guest=True)
+            reasons = " ".join(fault["reason"] for fault in result["faults"])
+            return (
+                result["producers"][0]["partitions"][0]["transaction_status"] == status and reason in reasons
+            )
 
         wait_until(is_reported, SERVER_PATIENCE_S, f"the guest sees {status} {reason}")
 

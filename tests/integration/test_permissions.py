@@ -66,8 +66,8 @@ class Guest:
         return ran.returncode, ran.stdout, ran.stderr
 
     def says(self, *words: str) -> str:
-        code, out, said = self.run(*words)
-        return out if code == 0 else said
+        code, out, err = self.run(*words)
+        return out if code == 0 else err
 
     def status(self) -> dict[str, str]:
         """The reasons of `ktui status --json`, by what could not be read."""
@@ -108,8 +108,8 @@ def seen_in(what: str, *words: str) -> Callable[[Guest], str | None]:
     """None when a command's output has it, else what the command said."""
 
     def look(guest: Guest) -> str | None:
-        code, out, said = guest.run(*words)
-        return None if code == 0 and what in out else said or out
+        code, out, err = guest.run(*words)
+        return None if code == 0 and what in out else err or out
 
     return look
 
@@ -120,8 +120,8 @@ def not_a_fault(what: str) -> Callable[[Guest], str | None]:
 
 def sizes_are_told(guest: Guest) -> str | None:
     """Topics are seen by other rights, so only what is said of log directories counts."""
-    _, _, said = guest.run("topic", "list")
-    return next((line for line in said.splitlines() if "log dirs" in line), None)
+    _, _, err = guest.run("topic", "list")
+    return next((line for line in err.splitlines() if "log dirs" in line), None)
 
 
 def verdict_is_known(guest: Guest) -> str | None:
@@ -139,8 +139,8 @@ def verdict_is_known(guest: Guest) -> str | None:
 
 
 def review_is_complete(guest: Guest) -> str | None:
-    _, out, said = guest.run("topic", "review")
-    return None if out and "incomplete" not in out else said or out
+    _, out, err = guest.run("topic", "review")
+    return None if out and "incomplete" not in out else err or out
 
 
 def backup_is_written(guest: Guest) -> str | None:
@@ -200,13 +200,13 @@ def test_what_is_seen_needs_the_right_of_its_row(guest: Guest, use: DataAccess) 
     if "KRaft" in use.what and guest.secured.mode is SandboxMode.ZOOKEEPER:
         pytest.skip(NEVER)
     guest.rights.set(())
-    said = PROBES[use.what](guest)
-    assert said is not None
+    output = PROBES[use.what](guest)
+    assert output is not None
     if use.what in WITHOUT_WORDS:
-        assert "may" in said or "not authorized" in said or "needs Describe on Topic" in said
+        assert "may" in output or "not authorized" in output or "needs Describe on Topic" in output
     else:
         right = use.needs[0].text.replace("on Topic", "on topic")
-        assert right in said or "needs Describe on topic " in said, said
+        assert right in output or "needs Describe on topic " in output, output
     guest.rights.set(use.needs)
     assert PROBES[use.what](guest) is None
     if use.instead is not None:
@@ -216,9 +216,9 @@ def test_what_is_seen_needs_the_right_of_its_row(guest: Guest, use: DataAccess) 
 
 def test_hot_keys_need_read_but_not_the_topic_configs(guest: Guest) -> None:
     guest.rights.set({DESCRIBE_TOPIC})
-    code, out, said = guest.run("topic", "keys", TOPIC, "--json")
+    code, out, err = guest.run("topic", "keys", TOPIC, "--json")
     assert (code, out) == (1, "")
-    assert f"Read on topic {TOPIC}" in said
+    assert f"Read on topic {TOPIC}" in err
     guest.rights.set({READ_TOPIC})
     found = json.loads(guest.run("topic", "keys", TOPIC, "--json")[1])
     assert (found["null_key_share"], found["max_message_bytes"], found["compacted"]) == (1, None, None)
@@ -237,16 +237,16 @@ def test_keys_are_produced_without_read_unless_the_partitioner_is_inferred(guest
 
 def test_a_group_on_a_hidden_topic_is_not_said_to_keep_up(guest: Guest) -> None:
     guest.rights.set({DESCRIBE_GROUP})
-    code, out, said = guest.run("group", "describe", GROUP, "--json")
-    (told,) = json.loads(out)["groups"]
-    assert (code, told["lag"], told["behind_s"]) == (1, None, None), said
-    assert told["reason"].endswith("needs Describe on Topic")
+    code, out, err = guest.run("group", "describe", GROUP, "--json")
+    (described,) = json.loads(out)["groups"]
+    assert (code, described["lag"], described["behind_s"]) == (1, None, None), err
+    assert described["reason"].endswith("needs Describe on Topic")
     code, out, _ = guest.run("group", "why", GROUP, "--for", "0")
     assert code == 1
     assert "The lag is unknown: you are not authorized" in out
-    code, _, said = guest.run("group", "delete-offsets", GROUP, "--topic", TOPIC, "--confirm", GROUP)
+    code, _, err = guest.run("group", "delete-offsets", GROUP, "--topic", TOPIC, "--confirm", GROUP)
     assert code == 1
-    assert f"Requires Describe on topic {TOPIC}" in said
+    assert f"Requires Describe on topic {TOPIC}" in err
     guest.rights.set({DESCRIBE_GROUP, DESCRIBE_TOPIC})
     assert guest.run("group", "describe", GROUP)[0] == 0
 
@@ -304,21 +304,21 @@ def test_a_change_needs_the_right_of_its_row(guest: Guest, name: str, use: Docum
     commit(secured, spare)
     words, typed = words_of(name, use, spare)
     guest.rights.set(MONITORING_PERMISSIONS)
-    code, out, said = guest.run(*words, typed=typed)
-    assert code == 1, out + said
+    code, out, err = guest.run(*words, typed=typed)
+    assert code == 1, out + err
     needs = [
         RequiredPermission(grant.operation, ResourceKind(grant.kind.value.title())) for grant in use.rights
     ]
-    assert any(name_of(grant) in said for grant in needs), said
+    assert any(name_of(grant) in err for grant in needs), err
     guest.rights.set({*MONITORING_PERMISSIONS, *needs})
-    code, out, said = guest.run(*words, typed=typed)
+    code, out, err = guest.run(*words, typed=typed)
     if name == "delete-topic" and secured.mode is SandboxMode.ZOOKEEPER:
         # Delete is enough for the deletion, but not for verifying that the replicas are gone.
-        assert (code, f"The deletion of {spare} is queued" in said) == (4, True), out + said
+        assert (code, f"The deletion of {spare} is queued" in err) == (4, True), out + err
         wait_until(lambda: not secured.client.topic(spare), SERVER_PATIENCE_S, f"{spare} is deleted")
         return
     # Nothing to move, where all is as it should be, is not a missing right.
-    assert code == 0 or not MISSING_PERMISSION.search(said), out + said
+    assert code == 0 or not MISSING_PERMISSION.search(err), out + err
 
 
 def name_of(grant: RequiredPermission) -> str:
@@ -371,19 +371,19 @@ def test_a_balance_needs_exactly_the_permissions_of_its_row(guest_of_two_brokers
     # Alter implies Describe, so Describe on Cluster cannot be withheld by itself.
     for missing in (need for need in needs if need.operation is not AclOperation.DESCRIBE):
         guest.rights.set(needs - {missing})
-        code, out, said = guest.run(*BALANCE, "--execute")
-        assert (code, out, missing.text.lower() in said.lower()) == (1, "", True), said
+        code, out, err = guest.run(*BALANCE, "--execute")
+        assert (code, out, missing.text.lower() in err.lower()) == (1, "", True), err
     assert [seen.replicas for seen in client.topic(TOPIC).values()] == [(1,)] * 4
     guest.rights.set(needs)
     interrupt_a_balance(guest)
     assert "Cancelled the reassignment" in guest.says("partition", "balance", "--cancel")
     interrupt_a_balance(guest)
-    code, out, said = guest.run(*BALANCE, "--resume", "--throttle", "50M")
-    assert (code, "Reassigned 2 partitions." in out) == (0, True), out + said
+    code, out, err = guest.run(*BALANCE, "--resume", "--throttle", "50M")
+    assert (code, "Reassigned 2 partitions." in out) == (0, True), out + err
     assert sorted(seen.replicas for seen in client.topic(TOPIC).values()) == [(1,), (1,), (2,), (2,)]
     assert not [key for key in client.settings(TOPIC) if "throttled" in key]
-    code, out, said = guest.run(*BALANCE)
-    assert (code, "are balanced" in out, "Planning" in out + said) == (0, True, False), out + said
+    code, out, err = guest.run(*BALANCE)
+    assert (code, "are balanced" in out, "Planning" in out + err) == (0, True, False), out + err
 
 
 # The console
@@ -422,10 +422,10 @@ def test_every_screen_says_what_is_missing(guest: Guest) -> None:
         ktui(*guest.secured.words(listener, config)), columns=110, rows=34, env=guest.secured.env
     ) as terminal:
         terminal.wait_for("(unknown: topics", 60)
-        for where, sentences in SCREENS_WITHOUT.items():
+        for where, messages in SCREENS_WITHOUT.items():
             go(terminal, where)
-            for sentence in sentences:
-                terminal.wait_for(lambda lines, one=sentence: one in joined(lines), 30)
+            for message in messages:
+                terminal.wait_for(lambda lines, one=message: one in joined(lines), 30)
         go(terminal, "2")
         # Other data and brokers with the same cause share the line.
         log_dirs = re.compile(r"log dirs[^:▲]* broker 1[^:▲]*: needs Describe on Cluster")

@@ -180,9 +180,9 @@ def test_refusals_have_a_sentence_and_a_code_and_create_nothing(own_topic: OwnTo
         ),
         ((b'{"value":"a"}\nnonsense', "--json"), {}, 2, "line 2: invalid JSON"),
     ]
-    for (data, *words), where, code, sentence in cases:
+    for (data, *words), where, code, message in cases:
         done = own_topic.produce(data, *words, **where)  # type: ignore[arg-type]
-        assert (done.returncode, sentence in done.stderr) == (code, True), done.stderr
+        assert (done.returncode, message in done.stderr) == (code, True), done.stderr
         assert "Traceback" not in done.stderr
     assert [stored.value for stored in own_topic.read()] == [b"a"]
     assert "never-there" not in Librdkafka(own_topic.cluster.bootstrap_servers).look().topics
@@ -232,9 +232,9 @@ def test_what_was_written_is_told_however_it_ends(own_topic: OwnTopic) -> None:
         running.stdin.flush()
         wait_until(lambda: len(own_topic.read()) == 2, 30, "both are stored")
         running.send_signal(signal.SIGINT)
-        said, complaint = running.communicate(timeout=SERVER_PATIENCE_S)
+        stdout, complaint = running.communicate(timeout=SERVER_PATIENCE_S)
     assert running.returncode == 130
-    assert json.loads(said)["records"] == 2
+    assert json.loads(stdout)["records"] == 2
     assert f"Interrupted. Wrote 2 records to {own_topic.topic}." in complaint
     with Path("/dev/full").open("wb") as full:
         done = subprocess.run(

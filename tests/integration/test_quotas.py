@@ -49,11 +49,11 @@ def test_what_is_set_is_listed_until_it_is_deleted(real: Real) -> None:
     assert "can be changed. Nothing was changed" in tried
     assert limits(real, user="ann", client_id=None) == {}
     real.done("quota", "set", *ann, *words, "--controller-mutation-rate", "10")
-    asked = {"producer_byte_rate": 20e6, "consumer_byte_rate": 5e5, "request_percentage": 200.0}
-    assert limits(real, user="ann", client_id=None) == {**asked, "controller_mutation_rate": 10.0}
+    requested = {"producer_byte_rate": 20e6, "consumer_byte_rate": 5e5, "request_percentage": 200.0}
+    assert limits(real, user="ann", client_id=None) == {**requested, "controller_mutation_rate": 10.0}
     confirmed = ("--confirm", "ann default")
     real.done("quota", "delete", *ann, "--limit", "controller-mutation-rate", *confirmed)
-    assert limits(real, user="ann", client_id=None) == asked
+    assert limits(real, user="ann", client_id=None) == requested
     assert "not confirmed" in real.refused(3, "quota", "delete", *ann)
     real.done("quota", "delete", *ann, *confirmed)
     assert "it has no quotas" in real.refused(1, "quota", "delete", *ann, *confirmed)

@@ -211,13 +211,13 @@ def test_a_hung_and_a_killed_broker_leave_gaps_on_their_topics_only(
 def _hang(healed: Sandbox, live: Watched, single: Mapping[int, str]) -> None:
     """Broker 3's topic has no number, and broker 1's gets new ones all the same."""
     healed.inject_fault(FaultAction.HANG, "broker-3")
-    told = set[float]()
+    reported = set[float]()
 
     def goes_on() -> bool:
         view = live.rates
         if view.per_s(single[3]) is None and view.per_s(single[1]) == 0:
-            told.add(view.clock)
-        return len(told) > 2
+            reported.add(view.clock)
+        return len(reported) > 2
 
     wait_until(goes_on, 30, "broker 3 has no number, and the others do")
     healed.inject_fault(FaultAction.RESUME, "broker-3")

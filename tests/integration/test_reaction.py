@@ -62,13 +62,13 @@ def note(report: Report, what: str, seconds: list[float], limit: float) -> None:
 
 @pytest.mark.kraft
 def test_a_new_quorum_leader_is_on_the_screen(healed: Sandbox, report: Report) -> None:
-    asked = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
+    addresses = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
     took: list[float] = []
     with Terminal(ktui("-b", healed.bootstrap_servers, "--screen", "quorum")) as terminal:
         for _ in range(ROUNDS):
-            before = quorum_leader(asked)
+            before = quorum_leader(addresses)
             terminal.wait_for(f"◆ {before.id}   epoch {before.epoch}", 20)
-            with watch_quorum(asked) as watch:
+            with watch_quorum(addresses) as watch:
                 killed_at = time.monotonic()
                 healed.inject_fault(FaultAction.KILL, f"controller-{before.id}")
                 after = watch.first(lambda leader, old=before: leader.epoch > old.epoch, 20, since=killed_at)
@@ -209,14 +209,16 @@ def test_a_fenced_broker_is_on_the_screen_by_the_metadata_log(healed: Sandbox, r
 
 def reads(broker: int, signs: str) -> Callable[[list[str]], bool]:
     """Whether the overview has one of these signs before a broker and its rack."""
-    said = re.compile(rf"[{signs}] {broker} +r{broker}\b")
-    return lambda lines: any(map(said.search, lines))
+    pattern = re.compile(rf"[{signs}] {broker} +r{broker}\b")
+    return lambda lines: any(map(pattern.search, lines))
 
 
 def fenced_at(events: list[ClusterEvent], broker: int) -> float | None:
     """When the controller wrote that this broker is fenced."""
-    told = (event for event in events if isinstance(event, BrokersChanged))
-    away = (e.stamp for e in told if any(b.id == broker and b.state is not BrokerState.UP for b in e.brokers))
+    emitted = (event for event in events if isinstance(event, BrokersChanged))
+    away = (
+        e.stamp for e in emitted if any(b.id == broker and b.state is not BrokerState.UP for b in e.brokers)
+    )
     return next((stamp.happened_at for stamp in away), None)
 
 
@@ -256,8 +258,8 @@ def test_a_hung_broker_freezes_no_screen(healed: Sandbox, report: Report) -> Non
 
 @pytest.mark.kraft
 def test_without_a_quorum_the_screen_says_so(healed: Sandbox, report: Report) -> None:
-    asked = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
-    leader = quorum_leader(asked)
+    addresses = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
+    leader = quorum_leader(addresses)
     with Terminal(ktui("-b", healed.bootstrap_servers)) as terminal:
         terminal.wait_for(f"◆ {leader.id} leader", 20)
         for node in (101, 102, 103):

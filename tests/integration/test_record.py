@@ -192,10 +192,10 @@ def test_a_killed_recorder_leaves_everything_and_no_secret(healed: Sandbox, tmp_
     assert any(story.broker == 2 for story in played.timeline())
     played.seek(played.tape.begins_at)
     assert not is_missing(played.snapshot)
-    told = unpacked(path)
-    assert b"planted-topic" in told
-    assert healed.zookeeper or b"plugin.password" in told
-    assert PLANTED.encode() not in told
+    content = unpacked(path)
+    assert b"planted-topic" in content
+    assert healed.zookeeper or b"plugin.password" in content
+    assert PLANTED.encode() not in content
     goes_on_with_it(healed, path)
 
 
@@ -240,9 +240,9 @@ def test_a_running_feed_records_groups_and_connectors_into_a_folder(cluster: San
             until(lambda: recorded.done() or (folder.state_bytes > 0 and is_recorded()))
             assert not recorded.done(), recorded.exception()
     [file] = tmp_path.iterdir()
-    told = unpacked(file)
-    assert b"*** was refused" in told
-    assert PLANTED.encode() not in told
+    content = unpacked(file)
+    assert b"*** was refused" in content
+    assert PLANTED.encode() not in content
 
 
 @pytest.mark.kraft
@@ -256,10 +256,10 @@ def test_the_clusters_own_log_tells_its_state(cluster: Sandbox) -> None:
             def is_the_same(folder: Path = folder) -> bool:
                 player = Player(MetadataLogTape(folder))
                 player.seek(player.tape.ends_at)
-                told, now = essence(player.snapshot), essence(live.snapshot)
-                tables = {name: topic[::2] for name, topic in told["topics"].items()}
+                reported, now = essence(player.snapshot), essence(live.snapshot)
+                tables = {name: topic[::2] for name, topic in reported["topics"].items()}
                 lived = {name: topic[::2] for name, topic in now["topics"].items()}
-                return told["cluster"] == now["cluster"] and (told["brokers"], tables) == (
+                return reported["cluster"] == now["cluster"] and (reported["brokers"], tables) == (
                     now["brokers"],
                     lived,
                 )

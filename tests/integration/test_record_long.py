@@ -235,6 +235,6 @@ def test_a_long_run_of_faults_is_in_the_recording(busy: WithConnect, tmp_path: P
     assert size < MOST_BYTES_AN_HOUR * seconds / 3600
     assert all(found[at][0] == shown for at, shown in run.moments)
     assert processor_s < OPENS_S
-    told = b"".join(map(unpacked, files))
-    assert b"/nonexistent/***" in told
-    assert PLANTED.encode() not in told
+    content = b"".join(map(unpacked, files))
+    assert b"/nonexistent/***" in content
+    assert PLANTED.encode() not in content

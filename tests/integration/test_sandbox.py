@@ -109,9 +109,9 @@ def test_an_unknown_node_or_action_is_one_sentence(cluster: Sandbox) -> None:
 
 
 def test_a_folder_of_another_shape_is_refused(cluster: Sandbox) -> None:
-    asked = ktui_sandbox("up", "--brokers", "5", "--data-dir", str(cluster.status().data_dir))
-    assert asked.returncode == 2
-    assert ", 3 brokers, " in asked.stderr
+    result = ktui_sandbox("up", "--brokers", "5", "--data-dir", str(cluster.status().data_dir))
+    assert result.returncode == 2
+    assert ", 3 brokers, " in result.stderr
 
 
 def test_traffic_has_keys_headers_compression_transactions_and_readers(cluster: Sandbox) -> None:
@@ -139,8 +139,8 @@ def test_traffic_has_keys_headers_compression_transactions_and_readers(cluster: 
             "-b",
             cluster.bootstrap_servers,
         )
-        told = subprocess.run(words, capture_output=True, text=True, check=True, env=environment())
-        lag = {group["name"]: group["lag"] for group in json.loads(told.stdout)["groups"]}
+        result = subprocess.run(words, capture_output=True, text=True, check=True, env=environment())
+        lag = {group["name"]: group["lag"] for group in json.loads(result.stdout)["groups"]}
         assert lag["shipping"] == 0 < lag["billing"] < len(orders)
     finally:
         # Groups first: a broker forgets an empty one by itself once its topic is gone.

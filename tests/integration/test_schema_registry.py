@@ -188,10 +188,10 @@ def test_rules_are_set_and_subjects_deleted(cluster: Sandbox, registry: Apicurio
     for text in ('"int"', '"long"', '"double"'):
         registry.register("orders-value", text)
     set_rule(registry, "BACKWARD")
-    for rule, told in (("FULL", "FULL"), ("default", "BACKWARD")):
+    for rule, expected in (("FULL", "FULL"), ("default", "BACKWARD")):
         done = schema(registry, "compatibility", "orders-value", "--set", rule, *address)
         assert done.returncode == 0, done.stderr
-        assert schema(registry, "compatibility", "orders-value").stdout == f"{told}\n"
+        assert schema(registry, "compatibility", "orders-value").stdout == f"{expected}\n"
     done = schema(registry, "compatibility", "--set", "FORWARD", "--confirm", "all subjects", *address)
     assert done.stdout == "Set the compatibility level of all subjects to FORWARD.\n", done.stderr
     done = schema(registry, "delete", "orders-value", "--confirm", "orders-value", *address)

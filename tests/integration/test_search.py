@@ -128,11 +128,11 @@ def test_a_long_search_is_announced_and_keeps_what_it_has(
             assert process.stderr is not None
             assert "up to 3,001 records (about 2.9 MiB) to read in 2 partitions" in process.stderr.readline()
             process.send_signal(signal.SIGINT)
-            printed, said = process.communicate(timeout=SERVER_PATIENCE_S)
+            printed, err = process.communicate(timeout=SERVER_PATIENCE_S)
         finally:
             process.kill()
     assert printed.endswith("wanted\n")
-    assert f"Found in 1 of 2 topics; {large} not fully searched." in said
+    assert f"Found in 1 of 2 topics; {large} not fully searched." in err
 
 
 def test_from_the_search_to_the_record_that_is_sent_again(

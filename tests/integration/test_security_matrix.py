@@ -117,11 +117,11 @@ def tokens(secured: Secured, monkeypatch: pytest.MonkeyPatch) -> Iterator[Callab
 def test_tokens_by_client_credentials(secured: Secured, tokens: Callable[[str], Path]) -> None:
     assert "TOPIC" in secured.done("SASL", tokens("secret-of-me"), "topic", "list")
     assert TokenEndpoint.given >= 1
-    told = secured.refused(2, "SASL", tokens("wrong-secret"), "topic", "list")
-    assert "SASL: cannot get a token from http://127.0.0.1" in told
-    assert "HTTP 401" in told
-    assert "check the token endpoint" in told
-    assert "wrong-secret" not in told
+    refusal = secured.refused(2, "SASL", tokens("wrong-secret"), "topic", "list")
+    assert "SASL: cannot get a token from http://127.0.0.1" in refusal
+    assert "HTTP 401" in refusal
+    assert "check the token endpoint" in refusal
+    assert "wrong-secret" not in refusal
 
 
 # What fails
@@ -188,9 +188,9 @@ SHORT_CHOICE: Final = ("expired", "host-name", "client-expired")
 def test_a_failure_is_one_sentence_with_its_step_and_what_to_try(secured: Secured, which: str) -> None:
     failure = failures()[which]
     config = None if failure.way is None else secured.changed(failure.way, *failure.changes)
-    told = secured.refused(2, failure.listener, config, "topic", "list")
-    assert [words for words in failure.says if words not in told] == [], told
-    assert secured.at(failure.listener) in told
+    refusal = secured.refused(2, failure.listener, config, "topic", "list")
+    assert [words for words in failure.says if words not in refusal] == [], refusal
+    assert secured.at(failure.listener) in refusal
 
 
 @MATRIX
@@ -219,8 +219,8 @@ def test_the_doctor_and_the_console_say_the_same(secured: Secured, which: str) -
 @pytest.mark.thorough
 def test_a_certificate_that_ends_soon_is_told(secured: Secured) -> None:
     config = secured.way("tls")
-    told = secured.ktui("ENDING", config, "status", "--json")
-    (warning,) = [fault for fault in json.loads(told.stdout)["faults"] if fault["what"] == "certificate"]
+    result = secured.ktui("ENDING", config, "status", "--json")
+    (warning,) = [fault for fault in json.loads(result.stdout)["faults"] if fault["what"] == "certificate"]
     assert (warning["where"], warning["reason"][:17]) == (secured.at("ENDING"), "expires in 4 days")
     assert "certificate" not in secured.ktui("TLS", config, "status").stdout
 
@@ -295,10 +295,10 @@ def test_everything_goes_on_across_the_end_of_a_login(
         assert seen == [f"record {number:02}" for number in range(RECORDS)]
     finally:
         tail.terminate()
-        _, told = tail.communicate(timeout=SERVER_PATIENCE_S)
+        _, err = tail.communicate(timeout=SERVER_PATIENCE_S)
         if writer.ident is not None:
             writer.join()
-    assert [line for line in told.splitlines() if not line.startswith("{")] == []
+    assert [line for line in err.splitlines() if not line.startswith("{")] == []
     if way == "tokens":
         assert TokenEndpoint.given >= SESSIONS
 

@@ -50,10 +50,10 @@ def begin(cluster: Sandbox, *words: str) -> subprocess.Popen[str]:
     )
 
 
-def as_bytes(told: Any) -> bytes | None:
-    if told is None:
+def as_bytes(reported: Any) -> bytes | None:
+    if reported is None:
         return None
-    return base64.b64decode(told["base64"]) if isinstance(told, dict) else str(told).encode()
+    return base64.b64decode(reported["base64"]) if isinstance(reported, dict) else str(reported).encode()
 
 
 def sent_of(line: str) -> Sent:
@@ -105,7 +105,7 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     with begin(cluster, name, "-f", "--json") as following:
         assert following.stdout is not None
         assert following.stderr is not None
-        told = [following.stdout.readline() for _ in range(3)]
+        lines = [following.stdout.readline() for _ in range(3)]
         following.send_signal(signal.SIGINT)
         # `communicate` would pass over lines that came together with the third one.
         rest, errors = following.stdout.read(), following.stderr.read()
@@ -116,7 +116,7 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     assert following.returncode == 130
     summary = json.loads(errors)
     assert summary["stopped"] == "interrupt"
-    assert summary["matched"] - summary["dropped"] == len(told) + len(rest.splitlines())
+    assert summary["matched"] - summary["dropped"] == len(lines) + len(rest.splitlines())
     with begin(cluster, name, "-f", "--from", "earliest") as following:
         assert following.stdout is not None
         following.stdout.readline()

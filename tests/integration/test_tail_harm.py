@@ -217,8 +217,8 @@ def test_nothing_is_left_behind(cluster: Sandbox, new_topic: Callable[..., str])
     for number in range(30):
         pen.write(b"%d" % number, b"v")
     pen.flush()
-    admin, looked = client(cluster), Librdkafka(cluster.bootstrap_servers)
-    topics = looked.look().topics
+    admin, oracle = client(cluster), Librdkafka(cluster.bootstrap_servers)
+    topics = oracle.look().topics
     with Watched(cluster, TailSpec(name, EARLIEST, Filter())) as watched:
         watched.wait(lambda view: view.counts.matched == 30)
         during = admin.list_consumer_groups(request_timeout=10).result(20).valid
@@ -231,5 +231,5 @@ def test_nothing_is_left_behind(cluster: Sandbox, new_topic: Callable[..., str])
         committed = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group.group_id)])
         offsets = committed[group.group_id].result(20).topic_partitions
         assert name not in {one.topic for one in offsets or ()}
-    wait_until(lambda: looked.look().topics - {"__consumer_offsets"} <= topics, 10, "no topic was added")
-    assert f"{name}-absent" not in looked.look().topics
+    wait_until(lambda: oracle.look().topics - {"__consumer_offsets"} <= topics, 10, "no topic was added")
+    assert f"{name}-absent" not in oracle.look().topics

@@ -145,9 +145,9 @@ def test_refused_in_one_sentence_and_nothing_changed(
     done = real.ktui(*words)
     assert done.returncode == code, done.stdout + done.stderr
     assert done.stdout == ""
-    told = [line for line in done.stderr.splitlines() if not line.startswith("ktui: note:")]
-    assert len(told) == 1
-    assert sentence in told[0]
+    error_lines = [line for line in done.stderr.splitlines() if not line.startswith("ktui: note:")]
+    assert len(error_lines) == 1
+    assert sentence in error_lines[0]
     assert real.replicas() == before
 
 
@@ -166,8 +166,8 @@ def test_validate_only_changes_nothing(real: Real) -> None:
 
 def test_what_is_listed_and_described_is_what_an_independent_client_sees(real: Real) -> None:
     real.client.create("seen", 3, 2)
-    told = real.ktui("describe", "seen", "--json")
-    (topic,) = json.loads(told.stdout)["topics"]
+    result = real.ktui("describe", "seen", "--json")
+    (topic,) = json.loads(result.stdout)["topics"]
     seen = real.client.topic("seen")
     assert [(p["leader"], tuple(p["replicas"]), frozenset(p["isr"])) for p in topic["partitions"]] == [
         (seen[index].leader, seen[index].replicas, seen[index].isr) for index in range(3)

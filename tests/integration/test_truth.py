@@ -135,11 +135,11 @@ def test_a_short_isr_above_the_minimum_is_under_replicated(healed: Sandbox) -> N
 
 @pytest.mark.kraft
 def test_kraft_controller_is_the_quorum_leader_before_and_after_it_is_killed(healed: Sandbox) -> None:
-    asked = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
+    addresses = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
     with Live(target(healed.bootstrap_servers)) as live:
 
         def agrees() -> bool:
-            leader, shown = quorum_leader(asked), live.snapshot.controller
+            leader, shown = quorum_leader(addresses), live.snapshot.controller
             return shown is not None and (shown.id, shown.epoch) == (leader.id, leader.epoch)
 
         wait_until(agrees, SERVER_PATIENCE_S, "the leader of the quorum is shown")

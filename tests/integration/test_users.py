@@ -23,7 +23,7 @@ NAME = "carol, of =1"
 
 def logs_in(secured: Secured, password: str) -> bool:
     """Whether the broker takes this password; whoever does neither take nor refuse it in time fails."""
-    said: list[KafkaError] = []
+    errors: list[KafkaError] = []
     client = AdminClient({
         "bootstrap.servers": secured.at("SCRAM"),
         "security.protocol": "SASL_PLAINTEXT",
@@ -31,7 +31,7 @@ def logs_in(secured: Secured, password: str) -> bool:
         "sasl.username": NAME,
         "sasl.password": password,
         "log_level": 0,
-        "error_cb": said.append,
+        "error_cb": errors.append,
     })  # fmt: skip
     until = time.monotonic() + SERVER_PATIENCE_S
     while time.monotonic() < until:
@@ -39,16 +39,16 @@ def logs_in(secured: Secured, password: str) -> bool:
             client.list_topics(timeout=1)
         except KafkaException:
             client.poll(0)
-            if any(error.code() == KafkaError._AUTHENTICATION for error in said):
+            if any(error.code() == KafkaError._AUTHENTICATION for error in errors):
                 return False
         else:
             return True
-    raise AssertionError(f"neither logged in nor refused: {said}")
+    raise AssertionError(f"neither logged in nor refused: {errors}")
 
 
 def users(secured: Secured) -> dict[str, list[tuple[str, int]]]:
-    told = json.loads(secured.done(PLAINTEXT, None, "user", "list", "--json"))["users"]
-    return {one["name"]: [(m["name"], m["iterations"]) for m in one["mechanisms"]] for one in told}
+    found = json.loads(secured.done(PLAINTEXT, None, "user", "list", "--json"))["users"]
+    return {one["name"]: [(m["name"], m["iterations"]) for m in one["mechanisms"]] for one in found}
 
 
 def test_a_user_is_made_listed_and_deleted(cluster: Sandbox, tmp_path: Path) -> None:

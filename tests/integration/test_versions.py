@@ -66,11 +66,11 @@ def topic(real: Real) -> Iterator[str]:
 
 def test_status_names_the_version_and_the_mode(real: Real) -> None:
     sandbox = real.cluster.status()
-    told = json.loads(real.done("status", "--json"))
-    assert told["mode"].lower() == sandbox.mode
-    assert (told["complete"], told["faults"]) == (True, [])
+    document = json.loads(real.done("status", "--json"))
+    assert document["mode"].lower() == sandbox.mode
+    assert (document["complete"], document["faults"]) == (True, [])
     minor = str(sandbox.kafka_version).rpartition(".")[0]
-    versions = {broker["id"]: broker["version"] for broker in told["brokers"]}
+    versions = {broker["id"]: broker["version"] for broker in document["brokers"]}
     assert versions.keys() == {1, 2}
     assert all(minor in version.split("-") for version in versions.values()), versions
 
@@ -124,13 +124,13 @@ def test_who_writes_is_told_or_why_not(real: Real, topic: str) -> None:
     producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "enable.idempotence": True})
     producer.produce(topic, "x")
     assert producer.flush(SERVER_PATIENCE_S) == 0
-    told = real.ktui("topic", "producers", topic, "--json")
+    result = real.ktui("topic", "producers", topic, "--json")
     if str(real.cluster.status().kafka_version).startswith("2.4"):
-        assert (told.returncode, told.stderr) == (
+        assert (result.returncode, result.stderr) == (
             1, "ktui: Listing a topic's producers requires Kafka 2.8 or later.\n"
         )  # fmt: skip
     else:
-        assert len(json.loads(told.stdout)["producers"]) == 1
+        assert len(json.loads(result.stdout)["producers"]) == 1
 
 
 def test_keys_are_sampled_from_the_last_hour(real: Real, topic: str) -> None:
@@ -142,8 +142,8 @@ def test_keys_are_sampled_from_the_last_hour(real: Real, topic: str) -> None:
 
 
 def lag(real: Real, group: str) -> int:
-    (told,) = json.loads(real.done("group", "describe", group, "--json"))["groups"]
-    return int(told["lag"])
+    (described,) = json.loads(real.done("group", "describe", group, "--json"))["groups"]
+    return int(described["lag"])
 
 
 def test_an_access_rule_holds_until_it_is_deleted(real: Real, topic: str) -> None:

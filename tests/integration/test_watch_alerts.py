@@ -236,10 +236,12 @@ def test_a_refused_login_is_not_begun_anew_by_a_restart(tmp_path: Path) -> None:
         with Webhook() as hook, WatchProcess(tmp_path / "home", *words, "--alert", hook.url) as watch:
             wait_until(lambda: hook.told and refusals() >= 2, SERVER_PATIENCE_S, "it says that it is blind")
             for _ in range(RESTARTS):
-                said = watch.printed.count("will retry authentication later")
+                retry_count = watch.printed.count("will retry authentication later")
                 kill_and_start(watch)
                 wait_until(
-                    lambda said=said: watch.printed.count("will retry authentication later") > said,
+                    lambda retry_count=retry_count: (
+                        watch.printed.count("will retry authentication later") > retry_count
+                    ),
                     SERVER_PATIENCE_S,
                     "it waits",
                 )

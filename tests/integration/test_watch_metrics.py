@@ -121,25 +121,27 @@ class KafkasTools:
         ).stdout
 
     def offsets(self, topics: str, when: str) -> Values:
-        said = self._run("kafka.tools.GetOffsetShell", "--topic", topics, "--time", when)
-        return {(topic, index): int(at) for topic, index, at in re.findall(r"(?m)^(\S+):(\d+):(\d+)$", said)}
+        output = self._run("kafka.tools.GetOffsetShell", "--topic", topics, "--time", when)
+        return {
+            (topic, index): int(at) for topic, index, at in re.findall(r"(?m)^(\S+):(\d+):(\d+)$", output)
+        }
 
     def groups(self, *names: str) -> tuple[Values, Values]:
         """Committed offsets and lag."""
-        said = self._run(
+        output = self._run(
             "kafka.admin.ConsumerGroupCommand",
             "--describe",
             f"--timeout={SERVER_PATIENCE_S * 1000:.0f}",
             *(f"--group={name}" for name in names),
         )
-        rows = re.findall(r"(?m)^(\S.*?) +(group-\w+) +(\d+) +(\d+) +\d+ +(\d+) ", said)
+        rows = re.findall(r"(?m)^(\S.*?) +(group-\w+) +(\d+) +(\d+) +\d+ +(\d+) ", output)
         return {row[:3]: int(row[3]) for row in rows}, {row[:3]: int(row[4]) for row in rows}
 
     def partitions(self, topics: str) -> Mapping[str, Values]:
         """By the ends of the names of metrics."""
-        said = self._run("kafka.admin.TopicCommand", "--describe", "--topic", topics)
+        output = self._run("kafka.admin.TopicCommand", "--describe", "--topic", topics)
         found = re.findall(
-            r"Topic: (\S+)\s+Partition: (\d+)\s+Leader: (\d+)\s+Replicas: (\S+)\s+Isr: (\S+)", said
+            r"Topic: (\S+)\s+Partition: (\d+)\s+Leader: (\d+)\s+Replicas: (\S+)\s+Isr: (\S+)", output
         )
         rows = {row[:2]: (row[2], row[3].split(","), row[4].split(",")) for row in found}
         return {

@@ -73,9 +73,13 @@ def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None
     assert problem.effect.topic == (alone if {*lost} == {alone} else None)
     assert problem.since is not None
     assert killed_at - SLACK_S <= problem.since <= time.time()
-    (told,) = watcher.status().values()
-    assert (told["key"], told["severity"], told["next"]) == ("broker-missing:3", "red", "start broker 3")
-    assert told["effect"]["offline"] == len(lost)
+    (reported,) = watcher.status().values()
+    assert (reported["key"], reported["severity"], reported["next"]) == (
+        "broker-missing:3",
+        "red",
+        "start broker 3",
+    )
+    assert reported["effect"]["offline"] == len(lost)
     cluster.inject_fault(FaultAction.RESTART, "broker-3")
     watcher.wait("it is back")
     assert not watcher.status()
@@ -151,8 +155,8 @@ def test_a_group_stands_still_at_a_record(watcher: Watcher) -> None:
         key = f"red group-stuck:{sick.group}"
         (problem,) = watcher.wait("a group is stuck", key).counted_problems
         assert (problem.next, (problem.effect.records or 0) >= 13) == (SuggestedAction.WHY, True)
-        (told,) = watcher.status("--groups", "30s").values()
-        assert (told["key"], told["next"]) == (problem.key, f"ktui group why {sick.group}")
+        (reported,) = watcher.status("--groups", "30s").values()
+        assert (reported["key"], reported["next"]) == (problem.key, f"ktui group why {sick.group}")
     watcher.wait("the group is gone")
 
 

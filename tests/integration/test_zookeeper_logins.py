@@ -131,23 +131,23 @@ def fill(port: int) -> None:
 
 async def told(server: Server, config: str, *, tls: bool = False, wants: str | None = None) -> ObservedSource:
     """What a source says that reads with these settings: everything, or a fault with these words."""
-    told = ObservedSource(f"{HOST}:{server.tls_port if tls else server.port}")
+    observed = ObservedSource(f"{HOST}:{server.tls_port if tls else server.port}")
     ensemble = parse_ensemble(f"localhost:{server.tls_port if tls else server.port}", "-z")
-    told.source = ZooKeeperSource(ensemble, parse_zk_config(config, "zk.properties"))
-    running = asyncio.create_task(told.source.run(told.sink))
+    observed.source = ZooKeeperSource(ensemble, parse_zk_config(config, "zk.properties"))
+    running = asyncio.create_task(observed.source.run(observed.sink))
     try:
-        await told.until(
+        await observed.until(
             lambda: (
-                told.is_complete and "orders" in told.tables
+                observed.is_complete and "orders" in observed.tables
                 if wants is None
-                else any(wants in reason for reason in told.faults.values())
+                else any(wants in reason for reason in observed.faults.values())
             ),
             30,
         )
     finally:
         running.cancel()
         await asyncio.wait([running])
-    return told
+    return observed
 
 
 @pytest.mark.parametrize(

@@ -117,10 +117,10 @@ def ensemble(healed: Sandbox) -> Ensemble:
 @pytest.fixture
 async def told(ensemble: Ensemble) -> AsyncIterator[Told]:
     """A source that has told everything."""
-    told = Told(ZooKeeperSource(ensemble))
-    run = asyncio.create_task(told.source.run(told.sink))
-    await told.until(lambda: told.is_complete and told.brokers and told.controller)
-    yield told
+    observed = Told(ZooKeeperSource(ensemble))
+    run = asyncio.create_task(observed.source.run(observed.sink))
+    await observed.until(lambda: observed.is_complete and observed.brokers and observed.controller)
+    yield observed
     run.cancel()
     with contextlib.suppress(asyncio.CancelledError):
         await run

@@ -94,13 +94,13 @@ class Watcher:
             def is_same(_: object) -> bool:
                 view = late.feed.picture.problems
                 is_dated = not live_log or not any(problem.is_at_least for problem in view.counted_problems)
-                is_told = sorted(map(row, view.counted_problems)) == sorted(wrong)
-                return is_told and is_dated and {*not_known} <= {*view.not_known}
+                is_reported = sorted(map(row, view.counted_problems)) == sorted(wrong)
+                return is_reported and is_dated and {*not_known} <= {*view.not_known}
 
             late.wait(is_same)
-            picture = late.feed.picture
-            assert health_verdict(picture.snapshot, picture.problems).tone is not Tone.GOOD
-            for problem in picture.problems.counted_problems:
+            state = late.feed.picture
+            assert health_verdict(state.snapshot, state.problems).tone is not Tone.GOOD
+            for problem in state.problems.counted_problems:
                 before = self.view.by_key[problem.key]
                 assert problem.since is not None
                 assert before.since is not None

@@ -56,5 +56,5 @@ def read_or_told(read: Callable[[Path], object], file: Path) -> object:
     """What is read, or the error that says why not."""
     try:
         return read(file)
-    except AdapterError as told:
-        return told
+    except AdapterError as error:
+        return error

@@ -77,11 +77,11 @@ class Watch(Generic[T]):
 
     def _run(self, who: str, question: Callable[[], T | None]) -> None:
         while not self._is_over.is_set():
-            asked_at = time.monotonic()
+            started = time.monotonic()
             value = question()
             at = time.monotonic()
             if value is not None:
                 with self._changed:
                     self._answers.append(Answer(at, value, who))
                     self._changed.notify_all()
-            self._is_over.wait(max(0.0, asked_at + self._period_s - time.monotonic()))
+            self._is_over.wait(max(0.0, started + self._period_s - time.monotonic()))

@@ -101,7 +101,7 @@ def main(folder: Path) -> int:
     except NoCheckout as reason:
         sys.stderr.write(f"contents not compared: {reason}\n")
         return 0
-    sys.stderr.write("".join(f"{sentence}\n" for sentence in found))
+    sys.stderr.write("".join(f"{message}\n" for message in found))
     return 1 if found else 0
 
 

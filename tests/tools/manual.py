@@ -69,10 +69,10 @@ def options(context: click.Context, command: click.Command) -> Iterator[str]:
             continue
         names, help_text = record
         envvar = getattr(parameter, "envvar", None)
-        told = f" Environment: {envvar}." if envvar else ""
+        suffix = f" Environment: {envvar}." if envvar else ""
         yield ".TP"
         yield f".B {escaped(names)}"
-        yield escaped(" ".join(help_text.split()) + told)
+        yield escaped(" ".join(help_text.split()) + suffix)
 
 
 def examples(context: click.Context) -> Iterator[str]:

@@ -35,7 +35,7 @@ def make(elsewhere: Path, file: Path) -> str:
     """What the maker said; empty when all went well."""
     (site_packages,) = (elsewhere / "venv").glob("lib/python*/site-packages")
     shiv = elsewhere / "shiv"
-    said = run(
+    output = run(
         [sys.executable, "-m", "pip", "install", "-q", "--target", shiv, "shiv"], dict(os.environ), elsewhere
     )
     how = [
@@ -47,9 +47,9 @@ def make(elsewhere: Path, file: Path) -> str:
         "ktui.tui.cli:main",
     ]
     command = [sys.executable, "-m", "shiv", "--site-packages", site_packages, *how, "--output-file", file]
-    said += run(command, {**os.environ, "PYTHONPATH": str(shiv)}, elsewhere)
+    output += run(command, {**os.environ, "PYTHONPATH": str(shiv)}, elsewhere)
     if not file.exists():
-        return said
+        return output
     add_startup_checks(file)
     return ""
 
@@ -81,9 +81,9 @@ def failures(elsewhere: Path, file: Path) -> list[str]:
 
 def main(elsewhere: Path, file: Path) -> int:
     """Make, try, tell."""
-    said = make(elsewhere, file)
-    found = [said] if said else failures(elsewhere, file)
-    sys.stderr.write("".join(f"{sentence}\n" for sentence in found))
+    failure = make(elsewhere, file)
+    found = [failure] if failure else failures(elsewhere, file)
+    sys.stderr.write("".join(f"{message}\n" for message in found))
     return 1 if found else 0
 
 

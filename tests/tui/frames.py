@@ -57,29 +57,29 @@ class Looks:
         return " ".join(words)
 
 
-def frame(strips: Sequence[Strip], looks: Looks) -> str:
-    return "\n".join(_lines(strips, looks)) + "\n"
+def frame(strips: Sequence[Strip], styles: Looks) -> str:
+    return "\n".join(_lines(strips, styles)) + "\n"
 
 
-def _lines(strips: Iterable[Strip], looks: Looks) -> Iterator[str]:
+def _lines(strips: Iterable[Strip], styles: Looks) -> Iterator[str]:
     for strip in strips:
         yield f"|{strip.text.rstrip()}".rstrip()
-        told = "  ".join(_runs(strip, looks))
-        if told:
-            yield f"~{told}"
+        runs = "  ".join(_runs(strip, styles))
+        if runs:
+            yield f"~{runs}"
 
 
-def _runs(strip: Strip, looks: Looks) -> Iterator[str]:
+def _runs(strip: Strip, styles: Looks) -> Iterator[str]:
     """Neighbours that look alike are one; blanks count only where a style shows on them."""
     at, begun, last = 0, 0, ""
     for segment in (*strip, None):
-        look = "" if segment is None else looks.of(segment.style)
-        if segment is not None and segment.text.isspace() and not ("reverse" in look or "on " in look):
-            look = ""
-        if look != last:
+        style = "" if segment is None else styles.of(segment.style)
+        if segment is not None and segment.text.isspace() and not ("reverse" in style or "on " in style):
+            style = ""
+        if style != last:
             if last:
                 yield f"{begun}+{at - begun} {last}"
-            begun, last = at, look
+            begun, last = at, style
         at += 0 if segment is None else segment.cell_length
 
 

@@ -22,12 +22,12 @@ def run(screen: str) -> None:
         from tests.tui.builders import small, without_broker_2
         from tests.tui.scripted_feed import ScriptedFeed
 
-        pictures = cycle((small(), without_broker_2(small())))
+        snapshots = cycle((small(), without_broker_2(small())))
 
         class MovingFeed(ScriptedFeed):
             def start(self, *listeners: Any) -> None:
                 super().start(*listeners)
-                self.give(next(pictures))
+                self.give(next(snapshots))
 
         feed = MovingFeed()
         app = KtuiApp(
@@ -36,7 +36,7 @@ def run(screen: str) -> None:
             clock=feed.clocks.wall,
             monotonic=feed.clocks.monotonic,
         )
-    signal.signal(signal.SIGUSR1, lambda *_: feed.give(next(pictures)))
+    signal.signal(signal.SIGUSR1, lambda *_: feed.give(next(snapshots)))
     app.run()
     terminal.leave(app.return_code or 0)
 

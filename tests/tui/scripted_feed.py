@@ -37,7 +37,7 @@ class ScriptedFeed:
         self.clocks = clocks or Clocks()
         self.cluster = cluster
         self.on_picture: StateCallback | None = None
-        self.say: Callable[[str], None] = lambda sentence: None
+        self.say: Callable[[str], None] = lambda message: None
         self.screen = ScreenPriority()
         self.looked_at: frozenset[str] = frozenset()
         self.pinned: tuple[str, ...] = ()
@@ -59,12 +59,12 @@ class ScriptedFeed:
         """An answer came and changed the picture, or other parts of it."""
         assert self.on_picture is not None
         self.hear()
-        picture = replace(self.picture, **parts, **({} if snapshot is None else {"snapshot": snapshot}))
-        self._problems.slow_brokers = picture.latency.slow_brokers
+        state = replace(self.picture, **parts, **({} if snapshot is None else {"snapshot": snapshot}))
+        self._problems.slow_brokers = state.latency.slow_brokers
         problems = self._problems.check(
-            picture.snapshot, picture.groups, picture.connectors, picture.transactions, now=self.clocks.wall()
+            state.snapshot, state.groups, state.connectors, state.transactions, now=self.clocks.wall()
         )
-        self.picture = replace(picture, problems=problems)
+        self.picture = replace(state, problems=problems)
         self.on_picture(self.picture)
 
     def hear(self) -> None:

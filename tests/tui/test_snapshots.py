@@ -37,13 +37,13 @@ async def test_screens_look_as_they_did(
     seen = dict.fromkeys(state.places, "")
     async with console(size=state.sizes[0], **state.settings) as shown:
         await tell(shown, state)
-        looks = Looks(shown.app.current_theme)
+        styles = Looks(shown.app.current_theme)
         for columns, rows in shown_at:
             await shown.pilot.resize_terminal(columns, rows)
             for place in state.places:
                 strips = await look_at(shown, place)
                 assert_whole(strips, columns, rows)
-                seen[place] += f"{columns}x{rows}\n{frame(strips, looks)}\n"
+                seen[place] += f"{columns}x{rows}\n{frame(strips, styles)}\n"
     found = {str(place.screen): text for place, text in seen.items()}
     if request.config.getoption("--renew-snapshots"):
         renew(FOLDER / make.__name__, found)

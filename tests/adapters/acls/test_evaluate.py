@@ -59,9 +59,9 @@ def test_a_rule_for_somebody_else_closes_the_resource() -> None:
     ],
 )
 def test_names_prefixes_and_wildcards(entry: AclEntry) -> None:
-    told = evaluate_access([entry], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
-    assert (told.answer, told.decided_by) == (AccessDecision.ALLOWED, (entry,))
-    assert entry.text in told.explanation
+    verdict = evaluate_access([entry], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
+    assert (verdict.answer, verdict.decided_by) == (AccessDecision.ALLOWED, (entry,))
+    assert entry.text in verdict.explanation
 
 
 def test_a_prefix_that_is_a_star_and_a_name_that_is_one() -> None:
@@ -80,10 +80,10 @@ def test_a_denial_wins_over_everything_that_allows() -> None:
         name="ord",
         pattern=AclPatternType.PREFIXED,
     )
-    told = evaluate_access(
+    verdict = evaluate_access(
         [rule(ALL_OPERATIONS), denial], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders"
     )
-    assert (told.answer, told.decided_by) == (AccessDecision.DENIED, (denial,))
+    assert (verdict.answer, verdict.decided_by) == (AccessDecision.DENIED, (denial,))
 
 
 @pytest.mark.parametrize(("implied", "by"), [(i, by) for i, many in IMPLIED_BY.items() for by in many])
@@ -101,14 +101,14 @@ def test_hosts() -> None:
     here = rule(AclOperation.READ, host="10.0.0.1")
     assert answer([here], AclOperation.READ, host="10.0.0.1") is AccessDecision.ALLOWED
     assert answer([here], AclOperation.READ, host="10.0.0.2") is AccessDecision.NOT_ALLOWED
-    told = evaluate_access([here], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
-    assert (told.answer, told.elsewhere) == (AccessDecision.NOT_ALLOWED, (here,))
+    verdict = evaluate_access([here], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
+    assert (verdict.answer, verdict.elsewhere) == (AccessDecision.NOT_ALLOWED, (here,))
     denied = rule(AclOperation.READ, host="10.0.0.1", permission=Permission.DENY)
-    told = evaluate_access(
+    verdict = evaluate_access(
         [rule(ALL_OPERATIONS), denied], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders"
     )
-    assert (told.answer, told.elsewhere) == (AccessDecision.ALLOWED, (denied,))
-    assert "The result differs for some hosts" in told.explanation
+    assert (verdict.answer, verdict.elsewhere) == (AccessDecision.ALLOWED, (denied,))
+    assert "The result differs for some hosts" in verdict.explanation
 
 
 def test_every_operation_of_a_kind_is_judged() -> None:

@@ -137,8 +137,8 @@ def test_a_command_reads_the_alert_and_no_shell_does(tmp_path: Path) -> None:
     file = tmp_path / "$HOME; told"
     copies = "import sys; open(sys.argv[1], 'w').write(sys.stdin.read())"
     CommandReceiver(shlex.join((sys.executable, "-c", copies, str(file))), "-").send([ALERT])
-    told = json.loads(file.read_text())
-    assert (told["status"], told["labels"]["key"]) == ("firing", ALERT.key)
+    document = json.loads(file.read_text())
+    assert (document["status"], document["labels"]["key"]) == ("firing", ALERT.key)
 
 
 def test_what_a_command_prints_is_not_mixed_with_the_alerts(capfd: pytest.CaptureFixture[str]) -> None:

@@ -69,9 +69,9 @@ def test_a_store_that_cannot_be_used_is_told_by_what_it_is(
 def complaint(folder: Path, data: bytes, role: StorePurpose) -> str:
     file = folder / "truststore.x"  # the advice follows the role, never the name
     file.write_bytes(data)
-    with pytest.raises(ConfigError) as told:
+    with pytest.raises(ConfigError) as raised:
         read_pem_store(str(file), "client.properties: line 2: ssl.x.location", role)
-    return str(told.value)
+    return str(raised.value)
 
 
 def test_the_command_that_is_advised_makes_a_store_that_is_read(tmp_path: Path) -> None:
@@ -82,8 +82,8 @@ def test_the_command_that_is_advised_makes_a_store_that_is_read(tmp_path: Path) 
         openssl("crl2pkcs7", "-nocrl", "-certfile", "/dev/stdin", given=pem),
         openssl("crl2pkcs7", "-nocrl", "-certfile", "/dev/stdin", "-outform", "DER", given=pem),
     ):
-        told = complaint(folder, data, StorePurpose.TRUST)
-        command = shlex.split(told[told.index("(openssl") + 1 : told.index(".pem)") + 4])
+        message = complaint(folder, data, StorePurpose.TRUST)
+        command = shlex.split(message[message.index("(openssl") + 1 : message.index(".pem)") + 4])
         subprocess.run(command, check=True, capture_output=True, cwd=tmp_path)
         assert read_pem_store(str(tmp_path / command[-1]), "x", StorePurpose.TRUST) == AUTHORITY
     key = openssl("pkey", "-outform", "DER", given=CLIENT.encode())

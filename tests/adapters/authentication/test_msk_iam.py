@@ -131,8 +131,8 @@ def test_the_region_is_that_of_the_broker(host: str, region: str) -> None:
 
 def test_options_of_the_login_module() -> None:
     options = 'awsProfileName="dev" awsRoleArn="arn:aws:iam::1:role/r" awsRoleSessionName="me"'
-    told = parse_security(AS_JAVA.replace("required;", f"required {options};"), "x")
-    assert told.login == AwsLogin("dev", "arn:aws:iam::1:role/r", "me")
+    security = parse_security(AS_JAVA.replace("required;", f"required {options};"), "x")
+    assert security.login == AwsLogin("dev", "arn:aws:iam::1:role/r", "me")
     with pytest.raises(ConfigError, match="not supported"):
         parse_security(AS_JAVA.replace("required;", 'required awsRoleExternalId="7";'), "x")
 

@@ -97,7 +97,7 @@ class FakeRegistry(SubjectRegistry):
             self._texts.clear()
         return ()
 
-    def _hear(self, *told: object) -> None:
-        self._admin.sent.append(told)
+    def _hear(self, *call_args: object) -> None:
+        self._admin.sent.append(call_args)
         if self._admin.on_change is not None:
             self._admin.on_change()

@@ -60,11 +60,11 @@ class FakeWorker(ConnectWorker):
         self._admin.sent.append((method, name, action))
         if self._admin.on_change is not None:
             self._admin.on_change()
-        told = {} if sent is None else json.loads(sent.reveal())
+        body = {} if sent is None else json.loads(sent.reveal())
         if action == "/config":
-            self._values = told
+            self._values = body
         elif action == "/offsets":
-            self._offsets |= {each.partition_text: each for each in offsets_from_json(told)} if told else {}
-            self._offsets = {} if not told else self._offsets
+            self._offsets |= {each.partition_text: each for each in offsets_from_json(body)} if body else {}
+            self._offsets = {} if not body else self._offsets
         is_gone = method == "DELETE" and not action
         self._state = None if is_gone else _AFTER.get(action, "RUNNING")

@@ -144,11 +144,11 @@ class LittleCluster:
 
     def _create_partitions(self, request: Any) -> Mapping[str, Any]:
         fault = self._fault(ApiKey.CREATE_PARTITIONS)
-        (asked,) = request.topics
+        (requested,) = request.topics
         if not fault["error_code"] and not request.validate_only and self.admin.takes_effect:
-            rows = [partition.replicas for partition in self.admin.topics[asked.name].partitions]
-            self.admin.put(asked.name, tuple(rows) + ((1, 2),) * (asked.count - len(rows)))
-        return {"results": [{"name": asked.name, **fault}], "throttle_time": timedelta(seconds=5)}
+            rows = [partition.replicas for partition in self.admin.topics[requested.name].partitions]
+            self.admin.put(requested.name, tuple(rows) + ((1, 2),) * (requested.count - len(rows)))
+        return {"results": [{"name": requested.name, **fault}], "throttle_time": timedelta(seconds=5)}
 
     def _list_offsets(self, request: Any) -> Mapping[str, Any]:
         return {

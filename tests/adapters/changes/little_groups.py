@@ -78,9 +78,11 @@ class LittleGroups:
 
     def _find(self, request: Any) -> Mapping[str, Any]:
         codes = self.errors.get(ApiKey.FIND_COORDINATOR, [])
-        told = {"node_id": 1, "host": "one", "port": 9092, "error_code": codes.pop(0) if codes else 0}
+        coordinator = {"node_id": 1, "host": "one", "port": 9092, "error_code": codes.pop(0) if codes else 0}
         return {
-            "coordinators": [{"key": key, "error_message": None, **told} for key in request.coordinator_keys]
+            "coordinators": [
+                {"key": key, "error_message": None, **coordinator} for key in request.coordinator_keys
+            ]
         }
 
     def _list(self, request: Any) -> Mapping[str, Any]:
@@ -122,7 +124,7 @@ class LittleGroups:
     def _offsets(self, group: Any) -> Mapping[str, Any]:
         """Those on hidden topics are left out, unless they are asked for by name: then it is said why."""
         known = self.offsets.get(str(group.group_id), {}).items()
-        told = [
+        topics = [
             {"name": topic, "partitions": [{"partition_index": index, "committed_offset": offset}]}
             for (topic, index), offset in known
             if topic not in self.hidden
@@ -134,7 +136,7 @@ class LittleGroups:
         }
         named = {str(topic.name) for topic in group.topics or ()}
         refused = [{"name": topic, "partitions": [part]} for topic in sorted(named & self.hidden)]
-        return {"group_id": str(group.group_id), "topics": told + refused}
+        return {"group_id": str(group.group_id), "topics": topics + refused}
 
     def _commit(self, request: Any) -> Mapping[str, Any]:
         code = self._code(ApiKey.OFFSET_COMMIT)

@@ -50,16 +50,18 @@ class LittleLoggers:
         return self.levels.get(name) or self.effective(name.rpartition(".")[0] or "root")
 
     def _describe(self, request: Any) -> Mapping[str, Any]:
-        (asked,) = request.resources
+        (requested,) = request.resources
         configs = [{"name": name, "value": self.effective(name), "config_source": 6} for name in self.levels]
-        return {"results": [{"resource_type": 8, "resource_name": asked.resource_name, "configs": configs}]}
+        return {
+            "results": [{"resource_type": 8, "resource_name": requested.resource_name, "configs": configs}]
+        }
 
     def _alter(self, request: Any) -> Mapping[str, Any]:
-        (asked,) = request.resources
+        (requested,) = request.resources
         code, message = self.errors.get(ApiKey.INCREMENTAL_ALTER_CONFIGS, (0, None))
         if not code and self.admin.on_change is not None:
             self.admin.on_change()
         if not code and self.admin.takes_effect:
-            self.levels |= {config.name: config.value for config in asked.configs}
+            self.levels |= {config.name: config.value for config in requested.configs}
         result = {"error_code": code, "error_message": message}
-        return {"responses": [{"resource_type": 8, "resource_name": asked.resource_name, **result}]}
+        return {"responses": [{"resource_type": 8, "resource_name": requested.resource_name, **result}]}

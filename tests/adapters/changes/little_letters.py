@@ -117,17 +117,21 @@ class LittleLetters:
 
     def _fetch(self, request: Any) -> Mapping[str, Any]:
         (topic,) = request.topics
-        (asked,) = topic.partitions
+        (requested,) = topic.partitions
         name = next(each.name for each in self.admin.topics.values() if each.id == topic.topic_id.bytes)
-        place = (name, asked.partition)
+        place = (name, requested.partition)
         stable = self._stable(place)
         found = [
-            one for one in self.logs.get(place, ()) if asked.fetch_offset < one.offset + one.count <= stable
+            one
+            for one in self.logs.get(place, ())
+            if requested.fetch_offset < one.offset + one.count <= stable
         ]
         found = [one for at, one in enumerate(found) if all(each.state != "aborted" for each in found[:at])]
         part = {
-            "partition_index": asked.partition,
-            "error_code": ErrorCode.OFFSET_OUT_OF_RANGE if asked.fetch_offset > self._end_of(place) else 0,
+            "partition_index": requested.partition,
+            "error_code": ErrorCode.OFFSET_OUT_OF_RANGE
+            if requested.fetch_offset > self._end_of(place)
+            else 0,
             "high_watermark": self._end_of(place),
             "last_stable_offset": stable,
             "aborted_transactions": [
@@ -140,7 +144,7 @@ class LittleLetters:
         return {"responses": [{"topic_id": UUID(bytes=topic.topic_id.bytes), "partitions": [part]}]}
 
     def list_offsets(self, request: Any) -> Mapping[str, Any]:
-        def told(name: str, part: Any) -> Mapping[str, int]:
+        def partition_response(name: str, part: Any) -> Mapping[str, int]:
             if (name, part.partition_index) in self.unavailable:
                 return {"partition_index": part.partition_index, "error_code": ErrorCode.KAFKA_STORAGE_ERROR}
             end = self._stable if request.isolation_level else self._end_of
@@ -150,7 +154,7 @@ class LittleLetters:
         topics = request.topics
         return {
             "topics": [
-                {"name": one.name, "partitions": [told(one.name, p) for p in one.partitions]}
+                {"name": one.name, "partitions": [partition_response(one.name, p) for p in one.partitions]}
                 for one in topics
             ]
         }

@@ -39,8 +39,8 @@ class LittleUsers:
         self.admin.link.answer(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, self._alter)
 
     def _describe(self, request: Any) -> Mapping[str, Any]:
-        asked = [str(one.name) for one in request.users or ()] or sorted(self.users)
-        return {"results": [self._told(name) for name in asked]}
+        requested = [str(one.name) for one in request.users or ()] or sorted(self.users)
+        return {"results": [self._told(name) for name in requested]}
 
     def _told(self, name: str) -> Mapping[str, Any]:
         codes = {text: code for code, text in NAMES.items()}

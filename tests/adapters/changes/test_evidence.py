@@ -16,9 +16,9 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 LOST = "The connection was lost."
 
 
-async def end(lost: str | None, *told: int | None) -> ChangeOutcome:
+async def end(lost: str | None, *reported: int | None) -> ChangeOutcome:
     """Of a change to 5, while the server tells these values one after the other; None: it fails."""
-    left = list(told)
+    left = list(reported)
 
     async def read() -> int:
         now = left.pop(0) if len(left) > 1 else left[0]

@@ -187,19 +187,19 @@ async def test_brokers_that_do_not_answer_are_no_witnesses(
 async def test_the_controller_is_the_first_witness(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    asked: list[Any] = []
+    queried: list[Any] = []
 
     async def topic_at(
         self: KafkaClient, name: str, *, broker: int, timeout_s: float
     ) -> TopicDescription | None:
-        asked.append(broker)
+        queried.append(broker)
         return None
 
     monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
     monkeypatch.setattr(kafka_admin, "_MAX_BROKERS_CHECKED", 2)
     context.controllers = [3]
     await BrokerAdmin(context.pool).describe_on_brokers("a")
-    assert asked == [3, 1]
+    assert queried == [3, 1]
 
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, None])
@@ -216,8 +216,8 @@ async def test_rights_on_a_group_are_asked_of_its_coordinator(
     monkeypatch.setattr(groups, "list_groups", groups_of)
     monkeypatch.setattr(kafka_admin, "group_operations", operations)
     admin = BrokerAdmin(context.pool)
-    told = await admin.authorized_operations(SubjectKind.GROUP, "billing")
-    assert told == (None if kind is None else {AclOperation.READ})
+    actual = await admin.authorized_operations(SubjectKind.GROUP, "billing")
+    assert actual == (None if kind is None else {AclOperation.READ})
     with pytest.raises(RequestError, match="Group other does not exist"):
         await admin.authorized_operations(SubjectKind.GROUP, "other")
 

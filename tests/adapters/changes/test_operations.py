@@ -98,13 +98,13 @@ async def test_connection_lost_after_it_took_effect(stage: Stage, name: str) -> 
     EXAMPLES[name].prepare(stage.admin)
     plan = await stage.operator.plan(EXAMPLES[name].change)
     stage.admin.link.breaks = {REQUESTS[name]}
-    told: list[str] = []
+    messages: list[str] = []
     outcome = await stage.operator.apply(
-        plan, typed=plan.confirmation.expected, report=lambda progress: told.append(progress.sentence)
+        plan, typed=plan.confirmation.expected, report=lambda progress: messages.append(progress.sentence)
     )
     assert outcome.is_done, outcome
     assert any("connection was lost" in note for note in outcome.notes)
-    assert any("Checking whether the change was applied." in sentence for sentence in told)
+    assert any("Checking whether the change was applied." in message for message in messages)
 
 
 @EVERY

@@ -117,23 +117,23 @@ async def test_an_interrupted_change_is_written_down(
     admin.takes_effect = False
     sent = asyncio.Event()
     admin.on_change = sent.set
-    told: list[ChangeProgress] = []
-    task = asyncio.create_task(operator.apply(plan, report=told.append))
+    reports: list[ChangeProgress] = []
+    task = asyncio.create_task(operator.apply(plan, report=reports.append))
     await sent.wait()
     task.cancel()
     with pytest.raises(asyncio.CancelledError):
         await task
     assert phases(paths) == [("intent", None), ("result", "unknown")]
-    sentence = "Interrupted: the cluster has accepted the change to orders and will continue to apply it."
-    assert told[-1] == ChangeProgress(ChangeStage.INTERRUPTED, sentence)
+    message = "Interrupted: the cluster has accepted the change to orders and will continue to apply it."
+    assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, message)
 
 
 def test_what_is_told_of_an_interrupted_change_fits_how_far_it_was() -> None:
     spec = DeleteTopic("orders")
-    said = {stage: operation_for(spec).interruption_message(spec, stage) for stage in ChangeStage}
-    assert said[ChangeStage.CHECKING] == "Interrupted: orders was not deleted."
+    messages = {stage: operation_for(spec).interruption_message(spec, stage) for stage in ChangeStage}
+    assert messages[ChangeStage.CHECKING] == "Interrupted: orders was not deleted."
     unknown = "Interrupted before the response arrived. It is unknown whether orders was deleted."
-    assert said[ChangeStage.SENT] == said[ChangeStage.LOST] == unknown
+    assert messages[ChangeStage.SENT] == messages[ChangeStage.LOST] == unknown
 
 
 async def test_a_result_that_cannot_be_written_is_told(

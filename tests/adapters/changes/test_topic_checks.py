@@ -31,9 +31,9 @@ class Brokers(FakeAdmin):
         return self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
 
 
-async def look(*looks: Sequence[TopicDescription | None]) -> int:
+async def look(*descriptions: Sequence[TopicDescription | None]) -> int:
     """Run the check and return how often it queried the brokers."""
-    brokers = Brokers(*looks)
+    brokers = Brokers(*descriptions)
     await check_topic_unchanged(brokers, "orders", FIRST_ID, BRIEF)
     return brokers.requests
 

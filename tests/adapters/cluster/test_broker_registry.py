@@ -11,13 +11,13 @@ from tests.adapters.cluster.clusters import broker
 
 def test_nobody_knows_since_when_a_broker_is_fenced_that_was_so_at_the_first_look():
     """It is called missing until it has answered itself."""
-    roll, told = BrokerRegistry(), []
+    roll, events = BrokerRegistry(), []
     for now, state in enumerate(
         (BrokerState.MISSING, BrokerState.FENCED, BrokerState.UP, BrokerState.FENCED)
     ):
         (seen,) = roll.update([broker(3, state)], {}, now)
-        told.append(seen.since)
-    assert told == [None, None, 2, 3]
+        events.append(seen.since)
+    assert events == [None, None, 2, 3]
 
 
 def test_the_metadata_log_knows_since_when_one_is_away_that_was_so_at_the_first_look():

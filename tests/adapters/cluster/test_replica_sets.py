@@ -88,11 +88,11 @@ def test_threads_that_meet_a_set_at_once_give_it_one_number() -> None:
     sys.setswitchinterval(1e-6)
     try:
         with ThreadPoolExecutor(4) as threads:
-            told = list(threads.map(lambda _: [intern_replicas(each) for each in met], range(4)))
+            results = list(threads.map(lambda _: [intern_replicas(each) for each in met], range(4)))
     finally:
         sys.setswitchinterval(interval)
-    assert told == [told[0]] * 4
-    assert [lookup_replicas(number) for number in told[0]] == met
+    assert results == [results[0]] * 4
+    assert [lookup_replicas(number) for number in results[0]] == met
 
 
 def test_sets_with_some_brokers_are_marked_and_larger_ones_always() -> None:
@@ -114,7 +114,7 @@ def test_a_column_is_right_whatever_another_thread_adds_meanwhile() -> None:
     before = sys.gettrace()
     sys.settrace(add)
     try:
-        told = [intern_replica_column(rows, 0, 4, 1) for _ in range(50)]
+        columns = [intern_replica_column(rows, 0, 4, 1) for _ in range(50)]
     finally:
         sys.settrace(before)
-    assert {number} >= {each for column in told for each in array("i", column or b"")}
+    assert {number} >= {each for column in columns for each in array("i", column or b"")}

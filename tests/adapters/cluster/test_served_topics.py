@@ -14,57 +14,57 @@ from tests.adapters.cluster.clusters import partition, topic
 
 
 def test_a_broker_that_is_gone_is_left_out():
-    told = TopicMap.of([topic("orders", 2), topic("elsewhere", isr=(2, 3))])
-    served = ServedTopics().follow(told, {1})
+    reported = TopicMap.of([topic("orders", 2), topic("elsewhere", isr=(2, 3))])
+    served = ServedTopics().follow(reported, {1})
     row = partition_at(served.get("orders").table, 1)
     assert (row.leader, row.isr, row.replicas) == (-1, (2, 3), (1, 2, 3))
     assert served.health.offline == 3
 
 
 def test_where_nobody_is_left_the_last_in_sync_stay_and_everything_is_offline():
-    told = TopicMap.of([topic("orders", 4, isr=(1, 2))])
-    served = ServedTopics().follow(told, {1, 2, 3})
+    reported = TopicMap.of([topic("orders", 4, isr=(1, 2))])
+    served = ServedTopics().follow(reported, {1, 2, 3})
     assert served.health.offline == 4
     assert partition_at(served.get("orders").table, 0).isr == (1, 2)
 
 
 def test_an_unknown_leader_is_none_where_nobody_is_left_who_could_lead():
     rows = [partition(index, NOT_LOADED, isr=isr) for index, isr in enumerate([(1,), (1, 2), ()])]
-    told = TopicMap.of([replace(topic("orders"), table=build_table(rows))])
-    served = ServedTopics().follow(told, {1}).get("orders").table
+    reported = TopicMap.of([replace(topic("orders"), table=build_table(rows))])
+    served = ServedTopics().follow(reported, {1}).get("orders").table
     leaders = [partition_at(served, index).leader for index in range(3)]
     assert leaders == [NO_LEADER, NOT_LOADED, NOT_LOADED]
 
 
 def test_what_is_not_concerned_is_the_same_object():
-    told = TopicMap.of([topic("orders", isr=(1, 2))])
+    reported = TopicMap.of([topic("orders", isr=(1, 2))])
     served = ServedTopics()
-    assert served.follow(told, ()) is told
-    assert served.follow(told, {3}) is told
-    less = served.follow(told, {1})
-    assert less is not told
-    assert served.follow(told, {1}) is less
-    assert served.follow(told, ()) is told
+    assert served.follow(reported, ()) is reported
+    assert served.follow(reported, {3}) is reported
+    less = served.follow(reported, {1})
+    assert less is not reported
+    assert served.follow(reported, {1}) is less
+    assert served.follow(reported, ()) is reported
 
 
 def test_only_topics_that_changed_are_looked_at_again():
-    told = TopicMap.of([topic(f"topic-{number:04}") for number in range(600)])
+    reported = TopicMap.of([topic(f"topic-{number:04}") for number in range(600)])
     served = ServedTopics()
-    first = served.follow(told, {1})
-    second = served.follow(told.updated([topic("topic-0000", isr=(1, 2))]), {1})
+    first = served.follow(reported, {1})
+    second = served.follow(reported.updated([topic("topic-0000", isr=(1, 2))]), {1})
     assert [one is other for one, other in zip(first.chunks, second.chunks, strict=True)].count(False) == 1
 
 
 @pytest.mark.parametrize("gone", [{1}, {1, 2}, {2, 9}])
 def test_what_lies_on_each_broker_is_known_without_counting(gone: set[int]) -> None:
-    told = TopicMap.of([topic("orders", 3), topic("elsewhere", isr=(2, 3))])
-    served = ServedTopics().follow(told, gone)
+    reported = TopicMap.of([topic("orders", 3), topic("elsewhere", isr=(2, 3))])
+    served = ServedTopics().follow(reported, gone)
     assert served.has_shares
     assert served.shares == TopicMap(served.chunks).shares
 
 
 def test_it_is_counted_where_somebody_who_is_gone_has_the_last_copy() -> None:
-    told = TopicMap.of([topic("orders", 3), topic("alone", isr=(1,))])
-    served = ServedTopics().follow(told, {1})
+    reported = TopicMap.of([topic("orders", 3), topic("alone", isr=(1,))])
+    served = ServedTopics().follow(reported, {1})
     assert served.shares[1] == BrokerShare(leaders=0, replicas=4, in_sync=1)
     assert served.shares == TopicMap(served.chunks).shares

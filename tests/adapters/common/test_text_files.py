@@ -36,9 +36,9 @@ def test_a_text_is_the_same_however_it_was_saved() -> None:
     ],
 )
 def test_what_cannot_be_read_is_told_with_its_cause(data: bytes, sentence: str) -> None:
-    with pytest.raises(ConfigError) as told:
+    with pytest.raises(ConfigError) as raised:
         decode_text_file(data, "f")
-    assert str(told.value) == sentence
+    assert str(raised.value) == sentence
 
 
 def test_another_encoding_stands_in_where_it_is_named() -> None:

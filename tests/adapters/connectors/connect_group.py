@@ -23,8 +23,8 @@ def connect_group(*workers: str, state: str = "Stable") -> Mapping[ApiKey, Answe
         "group_type": "classic",
     }
     members = [{"member_id": worker, "member_metadata": metadata(worker)} for worker in workers]
-    told = {"group_id": "connect", "protocol_type": "connect", "group_state": state, "members": members}
+    fields = {"group_id": "connect", "protocol_type": "connect", "group_state": state, "members": members}
     return {
         ApiKey.LIST_GROUPS: lambda _: {"groups": [listed]},
-        ApiKey.DESCRIBE_GROUPS: lambda _: {"groups": [told]},
+        ApiKey.DESCRIBE_GROUPS: lambda _: {"groups": [fields]},
     }

@@ -120,16 +120,18 @@ class StubWorker:
 
     def _answer(self, request: BaseHTTPRequestHandler) -> None:
         path = unquote(urlsplit(request.path).path)
-        asked = f"{request.command} {path}"
+        request_line = f"{request.command} {path}"
         self.asked.append(f"{request.command} {unquote(request.path)}")
         sent = json.loads(request.rfile.read(int(request.headers.get("Content-Length", 0))) or "null")
         if sent is not None:
             self.sent.append(sent)
         self.goes_on.wait(10)
-        refused = next((answer for what, answer in self.refuses.items() if asked.startswith(what)), None)
+        refused = next(
+            (answer for what, answer in self.refuses.items() if request_line.startswith(what)), None
+        )
         if self.login is not None and request.headers.get("Authorization") != self.login:
             refused = (401, "User cannot access the resource.")
-        if asked in self.unanswered:
+        if request_line in self.unanswered:
             request.close_connection = True
             return
         if self.refuses_signs and "%2F" in request.path:
@@ -197,8 +199,8 @@ class StubWorker:
         errors = [f"Missing required configuration {name}"] if value is None else []
         if name.endswith(".max") and not (value or "").isdecimal():
             errors = [f"Invalid value {value} for configuration {name}: Not a number"]
-        told = {"name": name, "value": value, "errors": errors}
-        return {"definition": {"documentation": self.required.get(name, "")}, "value": told}
+        fields = {"name": name, "value": value, "errors": errors}
+        return {"definition": {"documentation": self.required.get(name, "")}, "value": fields}
 
     def _change(self, name: str, method: str, action: str) -> None:
         if method == "DELETE":

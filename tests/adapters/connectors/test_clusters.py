@@ -45,12 +45,12 @@ def target(*stubs: StubWorker, timeout_s: float = 10) -> ConnectionConfig:
 
 
 async def test_all_are_asked_and_each_connector_says_where_it_is(two: tuple[StubWorker, StubWorker]) -> None:
-    told = await list_all_connectors(create_workers(target(*two)))
-    assert {(each.name, each.connect) for each in told.connectors} == {
+    result = await list_all_connectors(create_workers(target(*two)))
+    assert {(each.name, each.connect) for each in result.connectors} == {
         ("a", two[0].url), ("both", two[0].url), ("b", two[1].url), ("both", two[1].url),
     }  # fmt: skip
-    assert told.reason is None
-    assert {each.key for each in told.connectors if each.name == "both"} == {
+    assert result.reason is None
+    assert {each.key for each in result.connectors if each.name == "both"} == {
         f"both at {stub.url}" for stub in two
     }
 
@@ -114,10 +114,10 @@ async def test_one_that_hangs_holds_up_no_other(
     one, other = two
     other.goes_on.clear()
     began = time.monotonic()
-    told = await list_all_connectors(create_workers(target(*two)))
+    result = await list_all_connectors(create_workers(target(*two)))
     assert time.monotonic() - began < 5
-    assert [each.name for each in told.connectors] == ["a", "both"]
-    assert told.reason == f"{other.url} did not respond within 0.1 s of the first worker's response"
+    assert [each.name for each in result.connectors] == ["a", "both"]
+    assert result.reason == f"{other.url} did not respond within 0.1 s of the first worker's response"
     notes: list[str] = []
     assert (await find_connector_worker(create_workers(target(*two)), "a", notes.append)).url == one.url
     assert [note.partition(": ")[0] for note in notes] == [

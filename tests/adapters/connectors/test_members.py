@@ -52,9 +52,9 @@ async def test_what_ran_on_a_dead_worker_waits_for_another() -> None:
 
 
 async def test_brokers_that_are_known_later_are_asked_then() -> None:
-    pool, pictures = Pool(), [ClusterSnapshot(), SNAPSHOT]
+    pool, snapshots = Pool(), [ClusterSnapshot(), SNAPSHOT]
     pool.broker.answers |= connect_group("one:8083")
-    members = ConnectMembers(cast(Any, pool), lambda: pictures.pop(0))
+    members = ConnectMembers(cast(Any, pool), lambda: snapshots.pop(0))
     assert await members.mark_departed_workers(FOUND) == FOUND
     assert (await members.mark_departed_workers(FOUND))[0].gone == ("two:8083",)
 
@@ -68,15 +68,15 @@ async def test_nothing_is_said_by_a_group_of_other_workers_or_by_none() -> None:
 
 
 async def test_a_worker_that_is_gone_is_an_event_until_another_takes_over() -> None:
-    pool, told = Pool(), ConnectorChangeDetector()
+    pool, detector = Pool(), ConnectorChangeDetector()
     pool.broker.answers |= connect_group("one:8083")
-    assert list(told.update(FOUND)) == []
-    (step,) = told.update(await members_of(pool).mark_departed_workers(FOUND))
+    assert list(detector.update(FOUND)) == []
+    (step,) = detector.update(await members_of(pool).mark_departed_workers(FOUND))
     assert (step.state, step.cause) == (
         "FAILED",
         "its worker two:8083 is gone, and no other worker has taken over yet",
     )
-    (step,) = told.update(FOUND)
+    (step,) = detector.update(FOUND)
     assert (step.state, step.is_over) == ("RUNNING", True)
 
 

@@ -81,8 +81,8 @@ async def test_secrets_are_hidden_also_where_a_trace_repeats_them(stub: StubWork
     config = {"pin": "bucket", "s3.secret.key": "hunter2", "url": "jdbc:x://me:hunter3@db/x?password=hunter4"}
     stub.put("c", "FAILED", **config)
     found = await client(stub.url).connector("c")
-    told = f"{found!r} {dict(found.config)}"
-    assert "hunter" not in told
+    text = f"{found!r} {dict(found.config)}"
+    assert "hunter" not in text
     assert str(found.config["pin"]) == "***"
     assert found.config["url"] == "jdbc:x://***@db/x?password=***"
     assert summarize_trace(found.tasks[0].trace) == "no *** orders (LoginException)"
@@ -170,8 +170,10 @@ async def test_a_rebalance_that_is_over_in_a_moment_stops_nobody(stub: StubWorke
 
 
 async def test_a_class_that_the_worker_does_not_have_is_told_at_its_setting(stub: StubWorker) -> None:
-    said = "Failed to find any class that implements Connector and which name matches Nope, available are: …"
-    stub.refuses["PUT"] = (500, {"message": said})
+    message = (
+        "Failed to find any class that implements Connector and which name matches Nope, available are: …"
+    )
+    stub.refuses["PUT"] = (500, {"message": message})
     (found,) = await client(stub.url).validate("a", {"connector.class": Secret("Nope")})
     complaint = "this class is not installed on the worker. Installed classes: S3Sink."
     assert (found.name, found.complaint) == ("connector.class", complaint)
@@ -235,8 +237,8 @@ async def test_a_name_that_no_address_may_have_is_found_in_the_list(stub: StubWo
     stub.refuses_signs = True
     worker = client(stub.url)
     assert (await worker.connector("team/orders")).config["bucket"] == "b"
-    said = f"{stub.url} rejects /, % and \\ in URLs, so team/orders can be listed but not"
-    with pytest.raises(RequestError, match=re.escape(said)):
+    message = f"{stub.url} rejects /, % and \\ in URLs, so team/orders can be listed but not"
+    with pytest.raises(RequestError, match=re.escape(message)):
         await worker.send("PUT", "team/orders", "/pause")
     with pytest.raises(RequestError, match="rejects /, % and"):
         await worker.connector("team/new")

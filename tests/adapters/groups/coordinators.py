@@ -44,7 +44,7 @@ class Coordinator(Stub):
         self.fetched: Counter[str] = Counter()
         self._list = NO_TAGS + response(LIST, 5, {"groups": [_listed(name) for name in names]})
         self.answers |= {
-            LIST: lambda asked: self._list,
+            LIST: lambda request: self._list,
             DESCRIBE: self._describe,
             OFFSET_FETCH: self._fetch,
             LIST_OFFSETS: self._ends,
@@ -104,11 +104,11 @@ def _listed(name: str) -> dict[str, str]:
     return {"group_id": name, "protocol_type": "consumer", "group_state": "Empty", "group_type": "classic"}
 
 
-def read(asked: Asked) -> Any:
+def read(request: Asked) -> Any:
     """The request; all that are asked here have flexible headers."""
-    (length,) = struct.unpack_from(">h", asked.tail)
-    body = asked.tail[2 + max(0, length) + 1 :]
-    return entity_reader(load_request_schema(asked.api_key, asked.version))(body, 0)[0]
+    (length,) = struct.unpack_from(">h", request.tail)
+    body = request.tail[2 + max(0, length) + 1 :]
+    return entity_reader(load_request_schema(request.api_key, request.version))(body, 0)[0]
 
 
 def pool_of(brokers: Mapping[int, Address]) -> BrokerPool:

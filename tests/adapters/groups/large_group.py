@@ -103,12 +103,12 @@ def _offset(part: Any) -> Mapping[str, int]:
     return {"partition_index": part.partition_index, "offset": 0 if part.timestamp == EARLIEST else END}
 
 
-def _kind_of(api: int, asked: Any) -> object:
+def _kind_of(api: int, request: Any) -> object:
     """What the answer depends on: of all moments but the first one it is the same."""
     if api == ApiKey.FETCH:
-        return tuple(part.partition for part in asked.topics[0].partitions)
+        return tuple(part.partition for part in request.topics[0].partitions)
     if api == ApiKey.LIST_OFFSETS:
-        parts = asked.topics[0].partitions
+        parts = request.topics[0].partitions
         return parts[0].timestamp == EARLIEST, tuple(part.partition_index for part in parts)
     return None
 
@@ -124,9 +124,9 @@ class _Link:
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         await asyncio.sleep(0)
         with self._cluster.pieces.left_out():
-            asked, _ = entity_reader(load_request_schema(api_key, version))(body, 0)
-            key = api_key, self._node, _kind_of(api_key, asked)
+            request, _ = entity_reader(load_request_schema(api_key, version))(body, 0)
+            key = api_key, self._node, _kind_of(api_key, request)
             if key not in self._cluster.told:
-                answer = self._cluster.answer(ApiKey(api_key), self._node, asked)
+                answer = self._cluster.answer(ApiKey(api_key), self._node, request)
                 self._cluster.told[key] = response(api_key, version, answer)
             return self._cluster.told[key]

@@ -45,9 +45,9 @@ def with_offsets(snapshot: ClusterSnapshot, leader: int) -> ClusterSnapshot:
 def test_an_alert_does_not_resolve_while_the_partition_is_offline() -> None:
     """After a restart of the watcher the group is in no list at all."""
     snapshot, groups = with_offsets(small(), -1), view(listed("other"), details={})
-    picture = ClusterState(snapshot, groups=groups)
-    assert not is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_OFFLINE, picture, 1e6)
-    assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_ONLINE, picture, 1e6)
+    state = ClusterState(snapshot, groups=groups)
+    assert not is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_OFFLINE, state, 1e6)
+    assert is_confirmed_recovered(ProblemKind.GROUP_BEHIND, STORED_ONLINE, state, 1e6)
 
 
 def test_groups_are_unknown_while_a_partition_is_offline() -> None:
@@ -73,7 +73,7 @@ async def test_the_group_is_kept_until_its_partition_is_back(
             broken = replace(healthy, brokers=(first, replace(second, state=BrokerState.MISSING)))
         broken = broken if "hidden" in cause else with_offsets(broken, -1)
         watch.snapshot = lambda: broken
-        one.answers[LIST] = two.answers[LIST] = lambda asked: NO_TAGS + response(LIST, 5, {"groups": []})
+        one.answers[LIST] = two.answers[LIST] = lambda request: NO_TAGS + response(LIST, 5, {"groups": []})
         lists = one.keys().count(LIST)
         await until(lambda: STORED_ONLINE not in watch.view.by_name and one.keys().count(LIST) > lists + 3)
         assert watch.view.details.keys() == {STORED_OFFLINE}

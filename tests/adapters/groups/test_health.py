@@ -21,13 +21,13 @@ def test_a_group_that_stands_still_is_stuck_within_two_minutes(
     monkeypatch: pytest.MonkeyPatch, phase: float
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 300.0)))
-    told = [(at, problems) for at, problems in group.watch(900.0, phase) if problems]
-    first, (problem,) = told[0]
+    observed = [(at, problems) for at, problems in group.watch(900.0, phase) if problems]
+    first, (problem,) = observed[0]
     assert 300 + 45 < first <= 300 + 110
     assert (problem.kind, problem.severity) == (ProblemKind.GROUP_STUCK, Severity.RED)
     assert problem.since == pytest.approx(100_300, abs=21)
-    assert {problems[0].since for _, problems in told} == {problem.since}
-    assert all(len(problems) == 1 for _, problems in told)
+    assert {problems[0].since for _, problems in observed} == {problem.since}
+    assert all(len(problems) == 1 for _, problems in observed)
 
 
 @pytest.mark.parametrize("phase", PHASES)
@@ -35,9 +35,9 @@ def test_one_that_stood_still_before_the_console_opened(
     monkeypatch: pytest.MonkeyPatch, phase: float
 ) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(-900))
-    told = [(at, problems[0]) for at, problems in group.watch(300.0, phase) if problems]
-    assert told[0][0] - phase <= 85
-    assert told[0][1].since == pytest.approx(100_000 - 900, abs=1)
+    observed = [(at, problems[0]) for at, problems in group.watch(300.0, phase) if problems]
+    assert observed[0][0] - phase <= 85
+    assert observed[0][1].since == pytest.approx(100_000 - 900, abs=1)
 
 
 def test_stuck_again_after_a_skip_counts_from_the_skip(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -50,9 +50,9 @@ def test_stuck_again_after_a_skip_counts_from_the_skip(monkeypatch: pytest.Monke
 @pytest.mark.parametrize("phase", PHASES)
 def test_a_group_that_gets_on_again_is_well(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) if at < 600 else every_five(at))
-    told = list(group.watch(900.0, phase))
-    assert any(problems for at, problems in told if at < 600)
-    assert not any(problems for at, problems in told if at > 620)
+    observed = list(group.watch(900.0, phase))
+    assert any(problems for at, problems in observed if at < 600)
+    assert not any(problems for at, problems in observed if at > 620)
 
 
 @pytest.mark.parametrize("phase", PHASES)
@@ -138,17 +138,17 @@ def test_half_a_minute_is_enough_where_the_log_tells_that_it_commits_all_the_tim
 def test_a_group_is_not_called_slow_and_then_stuck(monkeypatch: pytest.MonkeyPatch) -> None:
     """The list of groups says nothing that what is wrong with it takes back."""
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + round(PER_S / 2 * (min(at, 300.0) // 5 * 5)))
-    told = [(at, group.detail.status) for at, _ in group.watch(900.0)]
-    assert {status for at, status in told if 60 < at <= 300} == {LagStatus.WARNING}
-    assert {status for at, status in told if 340 < at < 360} == {None}
-    assert {status for at, status in told if at > 370} == {LagStatus.STALLED}
+    observed = [(at, group.detail.status) for at, _ in group.watch(900.0)]
+    assert {status for at, status in observed if 60 < at <= 300} == {LagStatus.WARNING}
+    assert {status for at, status in observed if 340 < at < 360} == {None}
+    assert {status for at, status in observed if at > 370} == {LagStatus.STALLED}
 
 
 def test_a_slow_group_is_amber_when_it_is_five_minutes_late(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) + round(PER_S / 2 * (at // 5 * 5)))
-    told = list(group.watch(1_200.0))
-    assert not any(problems for at, problems in told if at < 590)
-    late = [problems for at, problems in told if at > 640]
+    observed = list(group.watch(1_200.0))
+    assert not any(problems for at, problems in observed if at < 590)
+    late = [problems for at, problems in observed if at > 640]
     assert {(one.kind, one.severity) for problems in late for one in problems} == {
         (ProblemKind.GROUP_BEHIND, Severity.AMBER)
     }
@@ -202,15 +202,15 @@ def test_members_that_fail_again_and_again_are_stuck_until_one_gets_on(
         lambda at: every_five(at if at < 300 or at > 1_500 else 300),
         lambda at: (f"m-{at // 60}",) if at < 300 or at > 1_500 or at % 60 < 20 else (),
     )
-    told = list(group.watch(1_800.0))
-    assert not any(problems for at, problems in told if at < 600)
-    assert all(problems[0].kind is ProblemKind.GROUP_STUCK for at, problems in told if 700 < at < 1_500)
-    assert not any(problems for at, problems in told if at > 1_530)
+    observed = list(group.watch(1_800.0))
+    assert not any(problems for at, problems in observed if at < 600)
+    assert all(problems[0].kind is ProblemKind.GROUP_STUCK for at, problems in observed if 700 < at < 1_500)
+    assert not any(problems for at, problems in observed if at > 1_530)
 
 
 def test_a_group_that_nobody_reads_is_a_note_after_an_hour(monkeypatch: pytest.MonkeyPatch) -> None:
     """It was never seen with members."""
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 60)), lambda at: ())
-    told = [(at, problems[0]) for at, problems in group.watch(4_000.0) if problems]
-    assert 3_600 <= told[0][0] <= 3_700
-    assert {(one.kind, one.severity) for _, one in told} == {(ProblemKind.GROUP_BEHIND, Severity.NOTE)}
+    observed = [(at, problems[0]) for at, problems in group.watch(4_000.0) if problems]
+    assert 3_600 <= observed[0][0] <= 3_700
+    assert {(one.kind, one.severity) for _, one in observed} == {(ProblemKind.GROUP_BEHIND, Severity.NOTE)}

@@ -76,7 +76,7 @@ def test_records_that_were_deleted_are_no_lag_where_the_first_offset_is_known() 
 def test_a_share_group_that_works_behind_a_record_that_hangs_is_not_stalled() -> None:
     working = [Sample(10.0 * number, 5, 100, 90 - number) for number in range(4)]
     hanging = [Sample(10.0 * number, 5, 100, 90) for number in range(4)]
-    assert [evaluate_samples(told, is_held=True) for told in (working, hanging)] == [
+    assert [evaluate_samples(reported, is_held=True) for reported in (working, hanging)] == [
         LagStatus.OK,
         LagStatus.STALLED,
     ]

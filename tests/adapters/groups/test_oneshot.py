@@ -37,11 +37,11 @@ class Loading(Coordinator):
         super().__init__(["billing"])
         groups, self.asked_for_list = self.answers[LIST], 0
 
-        def answer(asked: object) -> bytes:
+        def answer(request: object) -> bytes:
             self.asked_for_list += 1
             if ever and self.asked_for_list > 2:
-                told: bytes = groups(asked)
-                return told
+                reply: bytes = groups(request)
+                return reply
             return NO_TAGS + response(LIST, 5, {"error_code": ErrorCode.COORDINATOR_LOAD_IN_PROGRESS})
 
         self.answers[LIST] = answer

@@ -91,12 +91,14 @@ async def test_of_ten_thousand_groups_only_those_in_sight_are_asked_for() -> Non
 
 
 async def test_the_screen_is_told_when_more_is_known() -> None:
-    told: list[GroupsSnapshot] = []
-    async with watching(Coordinator(names(0, 3)), Coordinator(names(3, 3)), on_view=told.append) as watch:
+    snapshots: list[GroupsSnapshot] = []
+    async with watching(
+        Coordinator(names(0, 3)), Coordinator(names(3, 3)), on_view=snapshots.append
+    ) as watch:
         watch.set_interest(GroupInterest(has_list=True))
-        await until(lambda: bool(told) and len(told[-1].listed) == 6)
+        await until(lambda: bool(snapshots) and len(snapshots[-1].listed) == 6)
         watch.set_interest(GroupInterest(True, frozenset(names(0, 6))))
-        await until(lambda: [detail.lag for detail in told[-1].details.values()] == [LAG] * 6)
+        await until(lambda: [detail.lag for detail in snapshots[-1].details.values()] == [LAG] * 6)
 
 
 async def test_nothing_is_asked_while_nothing_is_looked_at() -> None:
@@ -107,9 +109,9 @@ async def test_nothing_is_asked_while_nothing_is_looked_at() -> None:
         watch.set_interest(NO_INTEREST)
         watch.refresh()
         await asyncio.sleep(3 * watch_module.STEP_S)
-        asked = len(coordinator.asked)
+        request_count = len(coordinator.asked)
         await asyncio.sleep(3 * watch_module.STEP_S)
-        assert len(coordinator.asked) == asked
+        assert len(coordinator.asked) == request_count
 
 
 async def test_a_coordinator_that_hangs_delays_only_its_own_groups(
@@ -140,9 +142,9 @@ async def test_what_is_known_of_a_group_stays_until_its_new_coordinator_is_found
         moved = [{"group_id": "g", "error_code": ErrorCode.NOT_COORDINATOR}]
         coordinator.answers[DESCRIBE] = NO_TAGS + response(DESCRIBE, 5, {"groups": moved})
         coordinator.answers[OFFSET_FETCH] = NO_TAGS + response(OFFSET_FETCH, 8, {"groups": moved})
-        asked = coordinator.keys().count(LIST)
+        request_count = coordinator.keys().count(LIST)
         watch.refresh()
-        await until(lambda: coordinator.keys().count(LIST) > asked + 1)
+        await until(lambda: coordinator.keys().count(LIST) > request_count + 1)
         assert (watch.view.details["g"].lag, watch.view.details["g"].reason) == (LAG, None)
 
 
@@ -153,12 +155,12 @@ async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
         monkeypatch.setattr(module, "COORDINATOR_SETTLE_S", 0.05)
     monkeypatch.setattr(watch_module, "RESPONSE_TIMEOUT_S", 0.5)
     one, two, three = Coordinator(["g"]), Coordinator([]), Coordinator([])
-    told: list[GroupsSnapshot] = []
-    async with watching(one, two, three, on_view=told.append) as watch:
+    snapshots: list[GroupsSnapshot] = []
+    async with watching(one, two, three, on_view=snapshots.append) as watch:
         watch.set_interest(GroupInterest(True, frozenset({"g"})))
         await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
         await until(lambda: watch.view.is_listed)
-        told.clear()
+        snapshots.clear()
         three.is_hung = True  # It loads its groups.
         there = snapshot_of({2: two.address, 3: three.address}, leader=2)
         watch.snapshot = lambda: there
@@ -167,7 +169,7 @@ async def test_a_group_stays_on_the_screen_while_its_coordinator_changes(
         three.answers[LIST] = Coordinator(["g"]).answers[LIST]
         three.is_hung = False
         await until(lambda: watch.view.by_name["g"].coordinator == 3)
-        assert [view for view in told if "g" not in view.by_name or "g" not in view.details] == []
+        assert [view for view in snapshots if "g" not in view.by_name or "g" not in view.details] == []
 
 
 @pytest.mark.parametrize("most_partitions", [5_000, 9])
@@ -186,11 +188,11 @@ async def test_groups_are_watched_that_nobody_looks_at(
         await until(lambda: len(watch.view.details) == 123)
         assert {detail.lag for detail in watch.view.details.values()} == {LAG}
         assert {detail.behind_s for detail in watch.view.details.values()} == {None}
-        asked = [*one.keys(), *two.keys()]
-        assert DESCRIBE not in asked
-        assert FETCH not in asked
-        assert asked.count(OFFSET_FETCH) == 3
-        assert asked.count(LIST_OFFSETS) == (6 if most_partitions > 9 else 84)
+        api_keys = [*one.keys(), *two.keys()]
+        assert DESCRIBE not in api_keys
+        assert FETCH not in api_keys
+        assert api_keys.count(OFFSET_FETCH) == 3
+        assert api_keys.count(LIST_OFFSETS) == (6 if most_partitions > 9 else 84)
 
 
 async def test_a_group_out_of_sight_that_stands_still_is_looked_at_more_closely(
@@ -206,7 +208,7 @@ async def test_a_group_out_of_sight_that_stands_still_is_looked_at_more_closely(
         {"group_id": name, "protocol_type": "consumer", "group_state": state, "group_type": "classic"}
         for name, state in (("left", "Empty"), ("read", "Stable"))
     ]
-    coordinator.answers[LIST] = lambda asked: NO_TAGS + response(LIST, 5, {"groups": groups})
+    coordinator.answers[LIST] = lambda request: NO_TAGS + response(LIST, 5, {"groups": groups})
     async with watching(coordinator) as watch:
         await until(lambda: "read" in watch.view.details and watch.view.details["read"].seen is not None)
         await until(lambda: watch.view.details["read"].behind_s is not None)
@@ -236,9 +238,9 @@ async def test_the_readers_of_a_topic_are_found_among_many_groups() -> None:
     async with watching(one, two) as watch:
         watch.set_interest(GroupInterest(has_list=True, topic=TOPIC))
         await until(lambda: watch.view.readers is not None and watch.view.readers.is_complete)
-        told = watch.view.readers
-        assert told is not None
-        assert (told.names, told.asked, told.of) == (readers, 260, 260)
+        found = watch.view.readers
+        assert found is not None
+        assert (found.names, found.asked, found.of) == (readers, 260, 260)
         assert one.keys().count(OFFSET_FETCH) == 3
         watch.set_interest(GroupInterest(has_list=True))
         await until(lambda: watch.view.readers is None)

@@ -126,8 +126,10 @@ def test_a_broker_without_which_all_goes_on_explains_no_stuck_group() -> None:
 
 def test_the_connector_that_reads_by_it_explains_it() -> None:
     key = problem_key(ProblemKind.TASK_FAILED, ProblemSubject(connector="files"))
-    told = GroupProblems().detect(view(detail("connect-files", part())), cluster(), {"connect-files": (key,)})
-    assert key in told[0].may_follow_from
+    problems = GroupProblems().detect(
+        view(detail("connect-files", part())), cluster(), {"connect-files": (key,)}
+    )
+    assert key in problems[0].may_follow_from
 
 
 def is_known(*views: GroupsSnapshot) -> bool:

@@ -65,8 +65,8 @@ class Coordinator(AnsweringLink):
 
     def _share_offsets(self, asked: Any) -> Mapping[str, Any]:
         names = {str(topic.topic_name) for topic in asked.groups[0].topics or ()}
-        told = [self._topic(name, "topic_name") for name in sorted(names or self.committed & self.visible)]
-        return {"groups": [{"group_id": "g", "topics": told}]}
+        topics = [self._topic(name, "topic_name") for name in sorted(names or self.committed & self.visible)]
+        return {"groups": [{"group_id": "g", "topics": topics}]}
 
     def _topic(self, name: str, key: str) -> Mapping[str, Any]:
         offset = 5 if name in self.committed & self.visible else -1
@@ -76,21 +76,21 @@ class Coordinator(AnsweringLink):
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, GroupType.CONSUMER, GroupType.SHARE])
 async def test_a_group_whose_topics_may_not_be_described_is_not_known_to_keep_up(kind: GroupType) -> None:
-    told = await Coordinator(kind, {"secret"}).detail()
-    assert (told.lag, told.lost, told.behind_s, told.status) == (None, None, None, None)
+    detail = await Coordinator(kind, {"secret"}).detail()
+    assert (detail.lag, detail.lost, detail.behind_s, detail.status) == (None, None, None, None)
     assert (
-        told.reason
+        detail.reason
         == "no committed offsets on the topics that you are authorized to describe; needs Describe on Topic"
     )
 
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, GroupType.CONSUMER, GroupType.SHARE])
 async def test_a_group_that_reads_a_hidden_topic_too_has_no_lag_that_is_known(kind: GroupType) -> None:
-    told = await Coordinator(kind, {"orders", "secret"}, {"orders", "secret"}, {"orders"}).detail()
-    assert (told.is_partial, told.lag, told.behind_s, told.status) == (True, None, None, None)
-    assert told.reason is not None
-    assert "needs Describe on " in told.reason
-    known = [(part.topic, part.committed, part.lag, part.is_hidden) for part in told.parts or ()]
+    detail = await Coordinator(kind, {"orders", "secret"}, {"orders", "secret"}, {"orders"}).detail()
+    assert (detail.is_partial, detail.lag, detail.behind_s, detail.status) == (True, None, None, None)
+    assert detail.reason is not None
+    assert "needs Describe on " in detail.reason
+    known = [(part.topic, part.committed, part.lag, part.is_hidden) for part in detail.parts or ()]
     assert known[:1] == [("orders", 5, 0, False)]
     if kind is GroupType.CLASSIC:
         assert known[1:] == [("secret", None, None, True)]

@@ -9,10 +9,10 @@ from ktui.adapters.groups.ranges import END_HISTORY_S, EndTimes, OffsetRangeCach
 from ktui.adapters.groups.unread import FirstRecord
 
 
-def shown(*told: tuple[float, int, int]) -> GroupPartition:
+def shown(*samples: tuple[float, int, int]) -> GroupPartition:
     """Of samples: when, committed, end."""
     series = LagSeries()
-    for at, committed, end in told:
+    for at, committed, end in samples:
         series.add(Sample(at, committed, end, end - committed, 0))
     return series.part(("t", 0), None, OffsetRangeCache(), is_held=True)
 
@@ -58,11 +58,11 @@ def test_where_only_the_end_of_a_transaction_is_left_there_never_was_a_lag() -> 
 def test_who_stands_still_is_looked_at_although_the_age_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
     """What was written while we watched may be the end of a transaction, too."""
     monkeypatch.setattr(lag.time, "monotonic", lambda: 40.0)
-    series, asked = LagSeries(), []
+    series, requested = LagSeries(), []
     for at in (0, 10, 40):
         series.add(Sample(at, 5, 6, 1, 0))
-        asked.append(series.next_fetch_offset(WriteTimeEstimate(0.0, 5.0)))
-    assert asked == [None, None, 5]
+        requested.append(series.next_fetch_offset(WriteTimeEstimate(0.0, 5.0)))
+    assert requested == [None, None, 5]
 
 
 @pytest.mark.parametrize("stamp_s", [-86_400, 3_600], ids=["of yesterday", "in the future"])
@@ -118,8 +118,8 @@ def test_what_was_passed_over_once_stays_behind(monkeypatch: pytest.MonkeyPatch,
     monkeypatch.setattr(lag.time, "monotonic", lambda: now)
     series = LagSeries()
     series.add(Sample(now, 5, 9, 4, 0))
-    for asked, found in ((5, 6), (6, place)):
-        assert series.next_fetch_offset(None) == asked
+    for requested, found in ((5, 6), (6, place)):
+        assert series.next_fetch_offset(None) == requested
         series.set_first_record(FirstRecord(found, None, 6))
         assert (series.first_unread, series.is_blocked_by_transaction) == (found, True)
         now += lag.REFETCH_INTERVAL_S

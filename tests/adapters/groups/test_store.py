@@ -42,11 +42,11 @@ def take(
 
 
 def take_ends(
-    book: GroupStore, name: str, ends: Ends, asked: Collection[TopicPartition] | None = None
+    book: GroupStore, name: str, ends: Ends, requested: Collection[TopicPartition] | None = None
 ) -> None:
     """All of them begin at 0."""
     starts = dict.fromkeys(ends, 0)
-    book.take_ends(book.committed([name]), ends.keys() if asked is None else asked, ends, starts)
+    book.take_ends(book.committed([name]), ends.keys() if requested is None else requested, ends, starts)
 
 
 def member(name: str, **topics: tuple[int, ...]) -> Member:
@@ -149,9 +149,9 @@ def test_a_group_that_is_deleted_takes_its_details_along() -> None:
     book.take_list(1, (listed("a"), listed("b")), [1])
     for name in ("a", "b"):
         take(book, name, None, {("t", 0): Committed(5)})
-    asked = book.committed(["a", "b"])
+    requested = book.committed(["a", "b"])
     book.take_list(1, (listed("b"),), [1])
-    book.take_ends(asked, {("t", 0)}, {("t", 0): (10, 1.0)}, {("t", 0): 0})
+    book.take_ends(requested, {("t", 0)}, {("t", 0): (10, 1.0)}, {("t", 0): 0})
     assert book.view.details.keys() == {"b"}
 
 
@@ -226,14 +226,19 @@ def test_readers_as_they_are_found_and_again() -> None:
     readers = TopicConsumerSearch("t")
     readers.begin(1)
     readers.add(1, 10, {"a"}, None)
-    told = readers.result({1: 12, 2: 3})
-    assert (told.names, told.asked, told.of, told.is_complete) == ({"a"}, 10, 15, False)
+    result = readers.result({1: 12, 2: 3})
+    assert (result.names, result.asked, result.of, result.is_complete) == ({"a"}, 10, 15, False)
     readers.add(1, 2, {"b"}, "no right")
     readers.end(1)
     readers.begin(2)
     readers.end(2)
-    told = readers.result({1: 12, 2: 3})
-    assert (told.names, told.asked, told.is_complete, told.reasons) == ({"a", "b"}, 15, True, ("no right",))
+    result = readers.result({1: 12, 2: 3})
+    assert (result.names, result.asked, result.is_complete, result.reasons) == (
+        {"a", "b"},
+        15,
+        True,
+        ("no right",),
+    )
     readers.begin(1)
     readers.add(1, 12, {"b"}, None)
     assert readers.result({1: 12, 2: 3}).names == {"a", "b"}

@@ -81,9 +81,9 @@ TOPICS = TopicMap.of(
 
 
 async def times(leader: Leader, *places: tuple[int, int]) -> dict[tuple[int, int], int | None]:
-    asked = [PartitionOffset("t", *place) for place in places]
-    told = await read_first_records(leader.client, TOPICS, asked)
-    return {(place.partition, place.offset): record.written_ms for place, record in told.items()}
+    requested = [PartitionOffset("t", *place) for place in places]
+    results = await read_first_records(leader.client, TOPICS, requested)
+    return {(place.partition, place.offset): record.written_ms for place, record in results.items()}
 
 
 async def test_the_time_is_that_of_the_record_and_not_of_its_batch() -> None:
@@ -111,7 +111,7 @@ async def test_topics_share_a_fetch_unless_their_batches_are_large(size: int, re
     expected = {PartitionOffset(f"t{n:02}", 0, n): 100 + n for n in range(40)}
     found = await read_first_records(leader.client, topics, expected)
     assert {position: record.written_ms for position, record in found.items()} == expected
-    assert [len(asked) for asked in leader.asked] == requests
+    assert [len(request) for request in leader.asked] == requests
 
 
 async def test_the_end_of_a_transaction_is_no_record() -> None:
@@ -143,11 +143,11 @@ async def test_a_transaction_without_end_is_passed_over_a_part_at_a_time() -> No
     log = [one(n, 100, size=600_000, attributes=TRANSACTIONAL) for n in range(40)]
     leader = Leader({0: [*log, one(40, 5, attributes=CONTROL), one(41, 200)]})
     leader.aborted = [{"producer_id": -1, "first_offset": 0}]
-    place, asked = PartitionOffset("t", 0, 0), 0
+    place, request_count = PartitionOffset("t", 0, 0), 0
     for _ in range(5):
         (record,) = (await read_first_records(leader.client, TOPICS, [place])).values()
-        assert len(leader.asked) - asked <= 20
-        asked, place = len(leader.asked), place._replace(offset=record.offset)
+        assert len(leader.asked) - request_count <= 20
+        request_count, place = len(leader.asked), place._replace(offset=record.offset)
         if record.written_ms is not None:
             break
     assert (record.offset, record.written_ms) == (41, 200)
@@ -157,7 +157,7 @@ async def test_transactions_that_are_over_are_read_together() -> None:
     leader = Leader({n: [one(0, 100 + n, attributes=TRANSACTIONAL)] for n in range(3)})
     leader.aborted = []
     assert await times(leader, (0, 0), (1, 0), (2, 0)) == {(0, 0): 100, (1, 0): 101, (2, 0): 102}
-    assert [len(asked) for asked in leader.asked] == [3, 3]
+    assert [len(request) for request in leader.asked] == [3, 3]
 
 
 @pytest.mark.parametrize(

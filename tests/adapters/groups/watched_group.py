@@ -113,8 +113,8 @@ class WatchedGroup:
         book = self._book
         book.take_list(1, (GroupListing("g", 1, GroupType.CLASSIC, "consumer", state),), [1])
         seen = GroupDescription("g", state, members, "range") if is_close else None
-        told = GroupReport(seen, {KEY: Committed(self._reads(at))})
-        book.take_groups({"g": told}, now, shows=False)
+        report = GroupReport(seen, {KEY: Committed(self._reads(at))})
+        book.take_groups({"g": report}, now, shows=False)
         end = round(PER_S * (at + 10_000))
         book.take_ends(book.committed(["g"]), [KEY], {KEY: (end, now)}, {KEY: 0})
         for place in (

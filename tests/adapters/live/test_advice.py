@@ -86,10 +86,10 @@ def test_a_sentence_ends_with_it() -> None:
     ],
 )
 def test_zookeeper_has_settings_of_its_own(step: ConnectStep, reason: str, words: str) -> None:
-    sentence = with_advice(ZooKeeperConnectError("zk:2181", step, reason))
-    assert sentence.startswith(f"ZooKeeper zk:2181: {step}: {reason}; ")
-    assert words in sentence
-    assert "security.protocol" not in sentence
+    message = with_advice(ZooKeeperConnectError("zk:2181", step, reason))
+    assert message.startswith(f"ZooKeeper zk:2181: {step}: {reason}; ")
+    assert words in message
+    assert "security.protocol" not in message
 
 
 @pytest.mark.parametrize("step", [ConnectStep.TLS, ConnectStep.SASL])

@@ -30,17 +30,17 @@ async def told_of(zookeeper: str) -> str:
     """Why nothing is heard, as soon as there is something to try."""
     with Live(target(zookeeper=zookeeper)) as live:
         async with asyncio.timeout(30):
-            while not re.search("; (check|set) ", told := live.feed.last_error() or ""):  # noqa: ASYNC110 - of another thread
+            while not re.search("; (check|set) ", message := live.feed.last_error() or ""):  # noqa: ASYNC110 - of another thread
                 await asyncio.sleep(0.05)
-    return told
+    return message
 
 
 async def test_a_zookeeper_that_is_not_there_is_told_once_and_with_what_helps() -> None:
     with socket.create_server(("127.0.0.1", 0)) as closed:
         port = closed.getsockname()[1]
-    told = await told_of(f"127.0.0.1:{port}")
-    assert told.startswith(f"ZooKeeper 127.0.0.1:{port}: connect: connection refused; check the port")
-    assert told.count("refused") == 1
+    message = await told_of(f"127.0.0.1:{port}")
+    assert message.startswith(f"ZooKeeper 127.0.0.1:{port}: connect: connection refused; check the port")
+    assert message.count("refused") == 1
 
 
 async def test_a_zookeeper_that_hides_the_brokers_wants_a_login() -> None:
@@ -48,8 +48,8 @@ async def test_a_zookeeper_that_hides_the_brokers_wants_a_login() -> None:
     tree.cluster()
     tree.hidden.add("/brokers/ids")
     async with FakeServer(tree) as server:
-        told = await told_of(str(server.ensemble))
-    assert "/brokers/ids is hidden by a ZooKeeper ACL; set zookeeper.auth" in told
+        message = await told_of(str(server.ensemble))
+    assert "/brokers/ids is hidden by a ZooKeeper ACL; set zookeeper.auth" in message
 
 
 def shows_brokers_view(snapshot: ClusterSnapshot) -> bool:

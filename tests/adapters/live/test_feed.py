@@ -32,10 +32,10 @@ async def refuse(cluster: LiveCluster) -> str:
 
 
 def test_what_is_asked_before_the_start_is_done_after_it(feed: Feed) -> None:
-    asked, failing = feed.submit(name_of), feed.submit(refuse)
-    assert not asked.done()
+    succeeding, failing = feed.submit(name_of), feed.submit(refuse)
+    assert not succeeding.done()
     feed.start(lambda snapshot: None)
-    assert asked.result(20) == "127.0.0.1:1"
+    assert succeeding.result(20) == "127.0.0.1:1"
     with pytest.raises(LookupError):
         failing.result(20)
 
@@ -62,6 +62,6 @@ def test_what_came_while_the_screens_were_loaded_is_shown_at_the_start(feed: Fee
     feed.begin()
     with pytest.raises(LookupError):
         feed.submit(refuse).result(20)
-    told: Queue[ClusterState] = Queue()
-    feed.start(told.put)
-    assert told.get(timeout=20) is not None
+    states: Queue[ClusterState] = Queue()
+    feed.start(states.put)
+    assert states.get(timeout=20) is not None

@@ -66,7 +66,7 @@ class SlowZooKeeper:
 
 def opened_by_hand(cluster: Any) -> OpenCluster:
     changed = asyncio.Event()
-    cluster.pictures = StatePublisher(lambda picture: changed.set())
+    cluster.pictures = StatePublisher(lambda cluster_state: changed.set())
     cluster.run = lambda **wanted: LiveCluster.run(cluster, **wanted)
     return OpenCluster(cluster, changed)
 

@@ -263,10 +263,12 @@ def test_topics_that_are_asked_for_once_more_are_shown_as_they_were_until_all_ar
     reducer = loaded("a", "b", "gone")
     reducer.forget_topics()
     short = state("a", table(isr=(1, 2)))
-    for told, names in ((False, ["a", "b", "gone"]), (True, ["a", "b"])):
-        seen = reducer.apply([TopicsReplaced(stamp(200), [short, *[state("b")] * told], is_complete=told)])
+    for is_reported, names in ((False, ["a", "b", "gone"]), (True, ["a", "b"])):
+        seen = reducer.apply(
+            [TopicsReplaced(stamp(200), [short, *[state("b")] * is_reported], is_complete=is_reported)]
+        )
         assert (seen.is_loaded, [topic.name for topic in seen.topics]) == (True, names)
-        assert seen.topics.health.under_replicated == told
+        assert seen.topics.health.under_replicated == is_reported
 
 
 def test_a_broker_that_is_not_registered_any_more_is_not_missed() -> None:

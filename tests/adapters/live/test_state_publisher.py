@@ -29,43 +29,45 @@ async def until(fact: asyncio.Event) -> None:
 
 
 async def test_events_of_one_moment_become_one_picture() -> None:
-    pictures: list[ClusterState] = []
-    told = asyncio.Event()
+    states: list[ClusterState] = []
+    reported = asyncio.Event()
 
-    def on_picture(picture: ClusterState) -> None:
-        pictures.append(picture)
-        told.set()
+    def on_picture(cluster_state: ClusterState) -> None:
+        states.append(cluster_state)
+        reported.set()
 
     sink = StatePublisher(on_picture)
     for count in range(1, 4):
         sink([BrokersChanged(stamp(), [broker(i) for i in range(count)])])
-    await until(told)
-    assert [len(picture.snapshot.brokers) for picture in pictures] == [3]
+    await until(reported)
+    assert [len(cluster_state.snapshot.brokers) for cluster_state in states] == [3]
 
 
 async def test_what_comes_alone_is_told_at_once_and_what_follows_it_together() -> None:
     loop = asyncio.get_running_loop()
-    told: asyncio.Queue[tuple[int, float]] = asyncio.Queue()
-    sink = StatePublisher(lambda picture: told.put_nowait((len(picture.snapshot.brokers), loop.time())))
+    published: asyncio.Queue[tuple[int, float]] = asyncio.Queue()
+    sink = StatePublisher(
+        lambda cluster_state: published.put_nowait((len(cluster_state.snapshot.brokers), loop.time()))
+    )
     sink([BrokersChanged(stamp(), [broker(1)])])
-    first, at = await told.get()
+    first, at = await published.get()
     for count in range(2, 5):
         sink([BrokersChanged(stamp(), [broker(i) for i in range(count)])])
         await asyncio.sleep(0)
-    last, later = await told.get()
+    last, later = await published.get()
     assert (first, last) == (1, 4)
     assert later - at >= BATCH_S / 2
 
 
 async def test_a_picture_waits_for_what_shall_be_done_first() -> None:
-    pictures: asyncio.Queue[ClusterState] = asyncio.Queue()
-    sink = StatePublisher(pictures.put_nowait)
-    looks = iter([True, True, False])
-    sink.is_held = lambda: next(looks)
+    states: asyncio.Queue[ClusterState] = asyncio.Queue()
+    sink = StatePublisher(states.put_nowait)
+    held = iter([True, True, False])
+    sink.is_held = lambda: next(held)
     sink([BrokersChanged(stamp(), [broker(1)])])
     async with asyncio.timeout(PATIENCE_S):
-        await pictures.get()
-    assert next(looks, None) is None
+        await states.get()
+    assert next(held, None) is None
 
 
 class Slow:
@@ -87,12 +89,12 @@ class Slow:
 @pytest.fixture
 async def beside() -> AsyncIterator[tuple[StatePublisher, asyncio.Queue[ClusterState], Slow]]:
     """Pictures that are made beside the loop, and the first of them under way."""
-    pictures: asyncio.Queue[ClusterState] = asyncio.Queue()
-    sink = StatePublisher(pictures.put_nowait, is_beside=True)
+    states: asyncio.Queue[ClusterState] = asyncio.Queue()
+    sink = StatePublisher(states.put_nowait, is_beside=True)
     slow = Slow(sink)
     sink([BrokersChanged(stamp(), [broker(1), broker(2)])])
     assert await asyncio.to_thread(slow.begun.wait, PATIENCE_S)
-    yield sink, pictures, slow
+    yield sink, states, slow
     slow.may_end.set()
 
 
@@ -100,28 +102,28 @@ async def test_the_loop_goes_on_while_a_picture_is_made(
     beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow],
 ) -> None:
     """What comes meanwhile is in the next one, all of it: no picture mixes two states of the cluster."""
-    sink, pictures, slow = beside
+    sink, states, slow = beside
     for ids in ((1,), (1, 2, 3), (1, 2, 3, 4)):
         sink([BrokersChanged(stamp(), [broker(each) for each in ids])])
         await asyncio.sleep(0)
-    assert (pictures.empty(), sink.snapshot().brokers) == (True, ())
+    assert (states.empty(), sink.snapshot().brokers) == (True, ())
     slow.may_end.set()
     async with asyncio.timeout(PATIENCE_S):
-        told = [len((await pictures.get()).snapshot.brokers) for _ in range(2)]
-    assert told == [2, 4]
+        broker_counts = [len((await states.get()).snapshot.brokers) for _ in range(2)]
+    assert broker_counts == [2, 4]
     assert threading.current_thread().name not in slow.threads
 
 
 async def test_who_needs_the_reducer_waits_for_the_picture_that_is_made(
     beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow],
 ) -> None:
-    sink, pictures, slow = beside
+    sink, states, slow = beside
     seen: list[int] = []
     sink.run_with_reducer(lambda: seen.append(len(sink.snapshot().brokers)))
     assert seen == []
     slow.may_end.set()
     async with asyncio.timeout(PATIENCE_S):
-        await pictures.get()
+        await states.get()
     sink.run_with_reducer(lambda: seen.append(0))
     assert seen == [2, 0]
 
@@ -129,30 +131,33 @@ async def test_who_needs_the_reducer_waits_for_the_picture_that_is_made(
 async def test_an_error_of_ours_hides_only_what_is_wrong_now(
     beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow], caplog: pytest.LogCaptureFixture
 ) -> None:
-    sink, pictures, slow = beside
-    look = sink.problems.check
+    sink, states, slow = beside
+    original_check = sink.problems.check
 
     def fail_once(*seen: object, now: float) -> ProblemsSnapshot:
-        sink.problems.check = look  # type: ignore[method-assign]
+        sink.problems.check = original_check  # type: ignore[method-assign]
         raise ZeroDivisionError("a bug")
 
     sink.problems.check = fail_once  # type: ignore[method-assign]
     with caplog.at_level(logging.CRITICAL):
         slow.may_end.set()
         async with asyncio.timeout(PATIENCE_S):
-            first = await pictures.get()
+            first = await states.get()
             sink([BrokersChanged(stamp(), [broker(3)])])
-            then = await pictures.get()
-    assert [len(picture.snapshot.brokers) for picture in (first, then)] == [2, 3]
-    assert [LATEST_CHANGES in picture.problems.not_known for picture in (first, then)] == [True, False]
+            then = await states.get()
+    assert [len(cluster_state.snapshot.brokers) for cluster_state in (first, then)] == [2, 3]
+    assert [LATEST_CHANGES in cluster_state.problems.not_known for cluster_state in (first, then)] == [
+        True,
+        False,
+    ]
 
 
 async def test_a_picture_for_which_there_is_no_thread_is_made_later(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """As where a container has used up its threads: what was told is asked for once more."""
-    pictures: asyncio.Queue[ClusterState] = asyncio.Queue()
-    sink = StatePublisher(pictures.put_nowait, is_beside=True)
+    states: asyncio.Queue[ClusterState] = asyncio.Queue()
+    sink = StatePublisher(states.put_nowait, is_beside=True)
     brokers = BrokersChanged(stamp(), [broker(1)])
     sink.on_lost = lambda: sink([brokers])
     monkeypatch.setattr(state_publisher, "RESYNC_DELAY_S", 0.0)
@@ -165,7 +170,7 @@ async def test_a_picture_for_which_there_is_no_thread_is_made_later(
         patch.setattr(threading.Thread, "start", refuse)
         sink([brokers])
         async with asyncio.timeout(PATIENCE_S):
-            assert len((await pictures.get()).snapshot.brokers) == 1
+            assert len((await states.get()).snapshot.brokers) == 1
 
 
 def test_what_fails_again_and_again_is_asked_for_ever_more_seldom(
@@ -174,19 +179,19 @@ def test_what_fails_again_and_again_is_asked_for_ever_more_seldom(
     """All of a large cluster are many megabytes."""
 
     async def an_hour() -> int:
-        sink, asked = StatePublisher(is_beside=True), list[float]()
+        sink, calls = StatePublisher(is_beside=True), list[float]()
 
         def fail(events: Sequence[ClusterEvent]) -> ClusterSnapshot:
             raise ZeroDivisionError("a bug")
 
         def tell_all() -> None:
-            asked.append(asyncio.get_running_loop().time())
+            calls.append(asyncio.get_running_loop().time())
             sink([BrokersChanged(stamp(), [broker(1)])])
 
         sink.reducer.apply, sink.on_lost = fail, tell_all  # type: ignore[method-assign]
         sink([BrokersChanged(stamp(), [broker(1)])])
         await asyncio.sleep(3600)
-        return len(asked)
+        return len(calls)
 
     with caplog.at_level(logging.CRITICAL):
         assert 60 <= run_virtual(an_hour(), monkeypatch) <= 70
@@ -194,14 +199,14 @@ def test_what_fails_again_and_again_is_asked_for_ever_more_seldom(
 
 async def test_what_others_drop_after_a_change_of_many_topics_is_cleared_away() -> None:
     """What is left out of collections stays for ever, whichever thread it belongs to."""
-    pictures: asyncio.Queue[ClusterState] = asyncio.Queue()
-    sink = StatePublisher(pictures.put_nowait, is_beside=True)
+    states: asyncio.Queue[ClusterState] = asyncio.Queue()
+    sink = StatePublisher(states.put_nowait, is_beside=True)
     left_out = []
     for epoch in range(3):
         some = table(isr=(1, 2, 3)[: 3 - epoch], epoch=epoch)
         topics = [state(f"topic-{number}", some) for number in range(2 * MIN_OBJECTS_TO_FREEZE)]
         sink([TopicsReplaced(stamp(), topics, is_complete=True)])
-        await pictures.get()
+        await states.get()
         left_out.append(gc.get_freeze_count())
     assert left_out[2] <= left_out[1] <= left_out[0]
 
@@ -209,28 +214,28 @@ async def test_what_others_drop_after_a_change_of_many_topics_is_cleared_away() 
 async def test_a_listener_that_fails_ends_no_pictures(
     beside: tuple[StatePublisher, asyncio.Queue[ClusterState], Slow], loop_errors: list[dict[str, Any]]
 ) -> None:
-    sink, pictures, slow = beside
+    sink, states, slow = beside
 
-    def fail_once(picture: ClusterState) -> None:
-        sink._on_state = pictures.put_nowait
+    def fail_once(cluster_state: ClusterState) -> None:
+        sink._on_state = states.put_nowait
         raise ZeroDivisionError("a bug")
 
     sink._on_state = fail_once
     sink([BrokersChanged(stamp(), [broker(3)])])
     slow.may_end.set()
     async with asyncio.timeout(PATIENCE_S):
-        assert len((await pictures.get()).snapshot.brokers) == 3
+        assert len((await states.get()).snapshot.brokers) == 3
     assert len(loop_errors) == 1
     loop_errors.clear()
 
 
 async def test_a_batch_that_changes_nothing_is_not_told() -> None:
-    pictures: list[ClusterState] = []
-    sink = StatePublisher(pictures.append)
+    states: list[ClusterState] = []
+    sink = StatePublisher(states.append)
     for _ in range(2):
         sink([BrokersChanged(stamp(), [broker(1)])])
         sink.flush()
-    assert len(pictures) == 1
+    assert len(states) == 1
 
 
 class Notes:
@@ -250,20 +255,24 @@ class Notes:
 
 
 async def test_rates_of_the_same_moment_are_in_the_same_picture_and_listeners_are_told_of_all() -> None:
-    pictures: list[ClusterState] = []
-    told, notes = asyncio.Event(), Notes()
-    sink = StatePublisher(lambda picture: (pictures.append(picture), told.set())[0])
+    states: list[ClusterState] = []
+    reported, notes = asyncio.Event(), Notes()
+    sink = StatePublisher(lambda cluster_state: (states.append(cluster_state), reported.set())[0])
     sink.listen(notes)
     older, newer = replace(EMPTY_RATES, revision=1), replace(EMPTY_RATES, revision=2)
     sink.take_rates(older)
     sink([BrokersChanged(stamp(), [broker(1)])])
     sink.take_rates(newer)
-    await until(told)
-    assert [(len(picture.snapshot.brokers), picture.rates) for picture in pictures] == [(1, newer)]
-    assert notes.told == [older, newer, 1, pictures[0]]
+    await until(reported)
+    assert [(len(cluster_state.snapshot.brokers), cluster_state.rates) for cluster_state in states] == [
+        (1, newer)
+    ]
+    assert notes.told == [older, newer, 1, states[0]]
 
 
 def test_sums_are_made_before_the_screen_has_the_picture() -> None:
-    picture = ClusterState(kraft(small().topics))
-    assert precompute_totals(picture) is picture
-    assert {"health", "shares", "_partition_ends", "_topic_ends"} <= vars(picture.snapshot.topics).keys()
+    cluster_state = ClusterState(kraft(small().topics))
+    assert precompute_totals(cluster_state) is cluster_state
+    assert {"health", "shares", "_partition_ends", "_topic_ends"} <= vars(
+        cluster_state.snapshot.topics
+    ).keys()

@@ -41,17 +41,17 @@ class FailingSource:
 
 async def test_a_source_that_fails_is_a_fault_and_is_restarted(caplog: pytest.LogCaptureFixture) -> None:
     source = FailingSource(NoResponseError("nobody there"), ZeroDivisionError("a bug"))
-    told: list[ClusterEvent] = []
+    emitted: list[ClusterEvent] = []
 
     def sink(events: Sequence[ClusterEvent]) -> None:
-        told.extend(events)
+        emitted.extend(events)
 
     with caplog.at_level(logging.CRITICAL, logger="ktui.adapters.live.supervision"):
         task = asyncio.create_task(supervise(source, sink, pause_s=0.01))
         async with asyncio.timeout(PATIENCE_S):
             await source.recovered.wait()
     task.cancel()
-    reasons = [event.reason for event in told if isinstance(event, SourceState)]
+    reasons = [event.reason for event in emitted if isinstance(event, SourceState)]
     assert reasons == ["nobody there", None, "unexpected ZeroDivisionError; see the log", None]
     assert source.runs == 3
 
@@ -60,14 +60,14 @@ async def test_a_watch_that_fails_casts_no_doubt_on_brokers_and_is_restarted(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     source = FailingSource(ZeroDivisionError("a bug"))
-    told: list[ClusterEvent] = []
+    events: list[ClusterEvent] = []
     with caplog.at_level(logging.CRITICAL, logger="ktui.adapters.live.supervision"):
-        run = partial(source.run, told.extend)
-        task = asyncio.create_task(supervise_watch("groups", run, told.extend, pause_s=0.01))
+        run = partial(source.run, events.extend)
+        task = asyncio.create_task(supervise_watch("groups", run, events.extend, pause_s=0.01))
         async with asyncio.timeout(PATIENCE_S):
             await source.recovered.wait()
     task.cancel()
-    states = [event for event in told if isinstance(event, SourceState)]
+    states = [event for event in events if isinstance(event, SourceState)]
     assert [(state.what, state.reason, state.blocks) for state in states] == [
         ("groups", "unexpected ZeroDivisionError; see the log", False),
         ("groups", None, False),

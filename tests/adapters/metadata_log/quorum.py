@@ -49,14 +49,14 @@ class Quorum:
         return _Link(self, 100 + node.port)
 
     def fetch(self, node: int, sent: Sent) -> Mapping[str, Any]:
-        asked = sent.read().topics[0].partitions[0]
+        requested = sent.read().topics[0].partitions[0]
         partition: dict[str, Any] = {
             "error_code": 0, "current_leader": {"leader_id": self.leader or -1, "leader_epoch": self.epoch},
             "high_watermark": self.high_watermark, "log_start_offset": self.log[0][0] if self.log else 0,
             "records": b"", "preferred_read_replica": -1,
         }  # fmt: skip
-        offset = int(asked.fetch_offset)
-        if int(asked.current_leader_epoch) != self.epoch:
+        offset = int(requested.fetch_offset)
+        if int(requested.current_leader_epoch) != self.epoch:
             partition["error_code"] = LEADER_EPOCH_OLD
         elif node != self.leader:
             partition["error_code"] = NOT_LEADER
@@ -79,11 +79,11 @@ class Quorum:
         }
 
     def fetch_snapshot(self, node: int, sent: Sent) -> Mapping[str, Any]:
-        asked = sent.read().topics[0].partitions[0]
+        requested = sent.read().topics[0].partitions[0]
         assert self.snapshot is not None
         end, epoch, data = self.snapshot
-        is_it = (int(asked.snapshot_id.end_offset), int(asked.snapshot_id.epoch)) == (end, epoch)
-        position = int(asked.position)
+        is_it = (int(requested.snapshot_id.end_offset), int(requested.snapshot_id.epoch)) == (end, epoch)
+        position = int(requested.position)
         partition = {
             "error_code": 0 if is_it else 98, "snapshot_id": {"end_offset": end, "epoch": epoch}, "size": len(data),
             "position": position, "unaligned_records": data[position : position + self.slice_bytes],

@@ -75,10 +75,10 @@ async def test_the_replica_id_is_nobody_s_in_every_version() -> None:
         following = Following(quorum)
         await following.load()
         for sent in quorum.sent:
-            asked = sent.read()
-            replica = getattr(asked, "replica_id", None)
+            request = sent.read()
+            replica = getattr(request, "replica_id", None)
             if replica is None:
-                replica = asked.replica_state.replica_id
+                replica = request.replica_state.replica_id
             assert replica == -1, version
 
 
@@ -219,8 +219,8 @@ async def test_no_leader_is_said() -> None:
 
 
 def test_voters_in_a_brokers_configuration() -> None:
-    told = parse_voters("101@a:1, 102@[::1]:2,x@b:3,103@nonsense")
-    assert {node: str(address) for node, address in told.items()} == {101: "a:1", 102: "[::1]:2"}
+    voters = parse_voters("101@a:1, 102@[::1]:2,x@b:3,103@nonsense")
+    assert {node: str(address) for node, address in voters.items()} == {101: "a:1", 102: "[::1]:2"}
 
 
 async def test_records_that_are_damaged_are_an_error_and_nothing_is_taken() -> None:

@@ -143,8 +143,8 @@ def test_moving_and_unclean() -> None:
 def test_brokers_fenced_shutting_down_and_gone() -> None:
     """Which of a topic's replicas are offline follows from that: no topic is another one for it."""
     log = Log()
-    told = only(log.append(broker(1), broker(2), broker(3, fenced=True)), BrokersChanged).brokers
-    assert [(b.id, b.state, b.epoch, b.rack, b.registered_at) for b in told] == [
+    reported = only(log.append(broker(1), broker(2), broker(3, fenced=True)), BrokersChanged).brokers
+    assert [(b.id, b.state, b.epoch, b.rack, b.registered_at) for b in reported] == [
         (1, BrokerState.UP, 101, "r1", 1.0),
         (2, BrokerState.UP, 102, "r1", 1.0),
         (3, BrokerState.FENCED, 103, "r1", 1.0),
@@ -188,8 +188,8 @@ def test_since_when_a_broker_is_fenced_however_often_it_registers_meanwhile() ->
 
 @pytest.mark.parametrize(("protocol", "address"), [("PLAINTEXT", "outside:40001"), (None, "inside:9091")])
 def test_the_address_is_that_of_the_listener_of_our_protocol(protocol: str | None, address: str) -> None:
-    (told,) = only(Log(MetadataImage(protocol=protocol)).append(broker(1)), BrokersChanged).brokers
-    assert f"{told.host}:{told.port}" == address
+    (reported,) = only(Log(MetadataImage(protocol=protocol)).append(broker(1)), BrokersChanged).brokers
+    assert f"{reported.host}:{reported.port}" == address
 
 
 def test_an_election_names_the_controller_and_its_endpoint() -> None:
@@ -259,8 +259,8 @@ def test_configuration_is_told_and_secrets_are_not() -> None:
             "token": secret,
         }),
     )  # fmt: skip
-    told = {(e.resource_type, e.resource_name): e.changes for e in events if isinstance(e, ConfigsChanged)}
-    assert told == {
+    changes = {(e.resource_type, e.resource_name): e.changes for e in events if isinstance(e, ConfigsChanged)}
+    assert changes == {
         ("topic", "orders"): {"retention.ms": "5"},
         ("broker", "1"): {
             "ssl.keystore.password": SENSITIVE, "listener.name.x.scram-sha-256.sasl.jaas.config": SENSITIVE,
@@ -287,8 +287,8 @@ def test_quotas() -> None:
         quota(0, remove=True, client_id=None),
         quota(0.1, remove=False, ip="::1"),
     )
-    told = {(e.resource_type, e.resource_name): e.changes for e in events if isinstance(e, ConfigsChanged)}
-    assert told == {
+    changes = {(e.resource_type, e.resource_name): e.changes for e in events if isinstance(e, ConfigsChanged)}
+    assert changes == {
         ("user", "a, client-id <default>"): {"producer_byte_rate": "10485760"},
         ("client-id", ""): {"producer_byte_rate": None},
         ("ip", "::1"): {"producer_byte_rate": "0.1"},
@@ -301,9 +301,9 @@ def test_access_rules_are_sentences() -> None:
         "operation": 3, "permission": 3,
     }  # fmt: skip
     log = Log()
-    sentence = "User:a ALLOW READ on TOPIC LITERAL orders from *"
-    assert only(log.append(Record(18, fields)), AclsChanged).added == [sentence]
-    assert only(log.append(Record(19, {"id": bytes(16)})), AclsChanged).removed == [sentence]
+    message = "User:a ALLOW READ on TOPIC LITERAL orders from *"
+    assert only(log.append(Record(18, fields)), AclsChanged).added == [message]
+    assert only(log.append(Record(19, {"id": bytes(16)})), AclsChanged).removed == [message]
     assert log.append(Record(19, {"id": bytes(16)})) == []
 
 

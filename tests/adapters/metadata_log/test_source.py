@@ -95,8 +95,8 @@ async def test_a_leader_that_is_missed_for_a_moment_is_no_fault(monkeypatch: Any
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
         quorum.leader = None
-        asked = len(quorum.sent)
-        await until(lambda: len(quorum.sent) > asked + 6)
+        request_count = len(quorum.sent)
+        await until(lambda: len(quorum.sent) > request_count + 6)
         assert made.fault() is None
         monkeypatch.setattr(source_module, "FALLBACK_AFTER_S", 0.0)
         await until(lambda: "has no leader" in (made.fault() or ""))
@@ -166,16 +166,16 @@ async def test_a_log_that_cannot_be_read_is_not_loaded_again_for_the_same_record
 
         monkeypatch.setattr(made.source, "_sleep", counted)
         await until(lambda: made.standing.state is LogState.STALE)
-        asked = len(quorum.sent)
+        request_count = len(quorum.sent)
         await until(lambda: len(rests) > 20)
         made.poll_state.metadata_version = "4.4-IV2"
         await until(lambda: len(rests) > 40)
-        assert len(quorum.sent) == asked, "to learn the version is not a change of it"
+        assert len(quorum.sent) == request_count, "to learn the version is not a change of it"
         made.poll_state.metadata_version = "4.5-IV0"
-        await until(lambda: len(quorum.sent) > asked)
-        asked = len(quorum.sent)
+        await until(lambda: len(quorum.sent) > request_count)
+        request_count = len(quorum.sent)
         made.source.refresh()
-        await until(lambda: len(quorum.sent) > asked)
+        await until(lambda: len(quorum.sent) > request_count)
 
 
 async def test_what_brokers_files_say_is_put_below_what_the_log_says() -> None:
@@ -183,8 +183,8 @@ async def test_what_brokers_files_say_is_put_below_what_the_log_says() -> None:
     async with running(quorum) as made:
         await until(lambda: made.standing.is_live)
         made.standing.defaults = TopicSettings(min_isr=2)
-        told = {"orders": TopicSettings(min_isr=2)}
-        await until(lambda: cast(SettingsChanged, made.told.last(SettingsChanged)).settings == told)
+        reported = {"orders": TopicSettings(min_isr=2)}
+        await until(lambda: cast(SettingsChanged, made.told.last(SettingsChanged)).settings == reported)
         quorum.append(batch_of([topic("later", b"l" * 16)], 3), 1)
         await until(lambda: "later" in cast(SettingsChanged, made.told.last(SettingsChanged)).settings)
 
@@ -203,5 +203,5 @@ async def test_what_brokers_files_say_is_not_lost_when_it_comes_while_the_log_is
     task = asyncio.create_task(made.source.run(made.told))
     await until(lambda: made.standing.is_live)
     task.cancel()
-    told = [event for event in made.told if isinstance(event, SettingsChanged)]
-    assert {settings.cleanup_policy for settings in told[-1].settings.values()} == {"delete"}
+    events = [event for event in made.told if isinstance(event, SettingsChanged)]
+    assert {settings.cleanup_policy for settings in events[-1].settings.values()} == {"delete"}

@@ -46,17 +46,17 @@ def changes(rng: random.Random, size: int, *, in_order: bool) -> list[Record]:
     rows = [(rng.randrange(TOPICS), rng.randrange(EACH)) for _ in range(size)]
     if in_order:
         rows = sorted(set(rows))
-    told: list[Record] = []
+    records: list[Record] = []
     for topic, index in rows:
         more: dict[str, Any] = {"isr": rng.sample(BROKERS, rng.randint(1, 3))}
         if rng.random() < 0.3:
             more["leader"] = rng.choice((-1, *BROKERS))
         if not in_order and rng.random() < 0.01:
             more["replicas"] = rng.sample(BROKERS, 3)
-        told.append(Record(5, {"partition": index, "topic": id_of(topic), **more}, 2))
+        records.append(Record(5, {"partition": index, "topic": id_of(topic), **more}, 2))
     if not in_order and rng.random() < 0.3:
-        told.insert(rng.randrange(size), Record(5, {"partition": EACH, "topic": id_of(3), "isr": [1]}, 2))
-    return told
+        records.insert(rng.randrange(size), Record(5, {"partition": EACH, "topic": id_of(3), "isr": [1]}, 2))
+    return records
 
 
 @pytest.mark.thorough_except("True")
@@ -70,12 +70,12 @@ def test_a_storm_comes_to_the_same_as_its_changes_one_by_one(in_order: bool) -> 
         *(changes(rng, rng.choice((40, 700, 2_500)), in_order=in_order) for _ in range(12)),
     ):
         held = dict(bulk.state.topics.by_id)
-        told = [event for event in taken(bulk, records) if isinstance(event, TopicsReplaced)]
+        events = [event for event in taken(bulk, records) if isinstance(event, TopicsReplaced)]
         for record in records:
             taken(single, [record])
         assert tables(bulk) == tables(single)
         assert bulk.state.topics.strays == single.state.topics.strays
-        for event in told:
+        for event in events:
             known += check_steps(event, held)
             with_steps.take(event, {}, {})
             without.take(replace(event, steps=()), {}, {})
@@ -89,9 +89,9 @@ def test_a_storm_comes_to_the_same_as_its_changes_one_by_one(in_order: bool) -> 
 
 def test_a_storm_right_behind_a_snapshot_comes_to_the_same() -> None:
     rng = random.Random(4)
-    told = [list(made()), *(changes(rng, 700, in_order=False) for _ in range(3))]
+    batches = [list(made()), *(changes(rng, 700, in_order=False) for _ in range(3))]
     loaded, followed = MetadataImage(), MetadataImage()
-    for records in told:
+    for records in batches:
         run_steps_sync(loaded.load_batch(next(iter_log_batches(batch_of(records)))))
         taken(followed, records)
     run_steps_sync(loaded.full_state_events(Stamp(SourceName.METADATA_LOG, 1.0)))

@@ -175,8 +175,8 @@ def get(port: int, path: str, **headers: str) -> tuple[int, bytes]:
         connection.request(
             "GET", path, headers={name.replace("_", "-"): text for name, text in headers.items()}
         )
-        told = connection.getresponse()
-        return told.status, told.read()
+        response = connection.getresponse()
+        return response.status, response.read()
 
 
 def test_each_cluster_has_its_own_page_while_somebody_connects_and_says_nothing(port: int) -> None:
@@ -224,8 +224,8 @@ async def test_no_answer_has_what_is_seen_to_be_deleted(
     monkeypatch.setattr("ktui.adapters.metrics.text._BLOCK_BYTES", block_bytes)
     cluster = make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),)))
     exporter, details = MetricsExporter(cluster, "c"), {name: replace(BILLING, name=name) for name in "abx"}
-    picture = ClusterState(CLUSTER, groups=view(*map(listed, "abx"), details=details))
-    exporter._render_page(picture, [RANGES], NOW - 1, each_partition=True)
+    state = ClusterState(CLUSTER, groups=view(*map(listed, "abx"), details=details))
+    exporter._render_page(state, [RANGES], NOW - 1, each_partition=True)
     monkeypatch.delattr("ktui.adapters.metrics.exporter.build_metrics_page")
 
     def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:

@@ -69,9 +69,9 @@ def state(
     mode: Mode = Mode.KRAFT, brokers: Sequence[int] = (1, 2, 3), **target: object
 ) -> tuple[PollState, Told]:
     """A state that knows the kind of cluster and its brokers."""
-    told, pool = Told(), cast(BrokerPool, NowherePool())
-    made = PollState(ConnectionConfig(**target), pool, pool, told, mode)  # type: ignore[arg-type]
+    events, pool = Told(), cast(BrokerPool, NowherePool())
+    made = PollState(ConnectionConfig(**target), pool, pool, events, mode)  # type: ignore[arg-type]
     made.brokers = {i: Broker(i, f"host{i}", 9092, None, BrokerState.UP) for i in brokers}
     made.is_kind_told = True
     made.orient()
-    return made, told
+    return made, events

@@ -25,12 +25,12 @@ async def test_a_broker_that_is_only_starting_takes_no_broker_away(monkeypatch: 
         return ClusterDescription("c", answers.pop(0), tells_fenced=False)
 
     monkeypatch.setattr(module, "describe_cluster", describe)
-    room, told = state(Mode.ZOOKEEPER)
+    room, events = state(Mode.ZOOKEEPER)
     question = BrokersPoller(room, lambda were_known: None)
     await question.poll()
     with pytest.raises(NoResponseError, match="still starting"):
         await question.poll()
-    assert sum(isinstance(event, BrokersChanged) for event in told) == 1
+    assert sum(isinstance(event, BrokersChanged) for event in events) == 1
 
 
 class Silent:
@@ -50,25 +50,25 @@ class Silent:
 
 async def test_one_broker_that_hangs_does_not_stand_for_all(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Silent(monkeypatch, 3)
-    room, told = state()
+    room, events = state()
     question = BrokersPoller(room, lambda were_known: None)
     with pytest.raises(NoResponseError):
         await question.poll()
     assert brokers.asked == [None]
     await question.poll()
     assert room.heard_at is not None
-    assert any(isinstance(event, BrokersChanged) for event in told)
+    assert any(isinstance(event, BrokersChanged) for event in events)
 
 
 async def test_that_no_broker_answers_is_a_fault_until_one_does(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Silent(monkeypatch)
-    room, told = state()
+    room, events = state()
     question = BrokersPoller(room, lambda were_known: None)
     asking = asyncio.create_task(question.run())
     async with asyncio.timeout(PATIENCE_S):
         await question.first_round.wait()
     assert set(brokers.asked) == {None, 1, 2, 3}
-    fault = told.last(SourceState)
+    fault = events.last(SourceState)
     assert isinstance(fault, SourceState)
     assert (fault.what, fault.where, fault.blocks) == (*NO_BROKER, True)
     brokers.answering = (2,)
@@ -76,14 +76,14 @@ async def test_that_no_broker_answers_is_a_fault_until_one_does(monkeypatch: pyt
     async with asyncio.timeout(PATIENCE_S):
         while room.heard_at is None:  # noqa: ASYNC110 - set by the question
             await asyncio.sleep(0)
-    assert told.reasons("brokers") == ["silent", None]
+    assert events.reasons("brokers") == ["silent", None]
     asking.cancel()
 
 
 def test_brokers_of_another_cluster_do_answer() -> None:
-    room, told = state()
+    room, events = state()
     BrokersPoller(room, lambda were_known: None).on_failure(WrongClusterError("another one"))
-    fault = told.last(SourceState)
+    fault = events.last(SourceState)
     assert isinstance(fault, SourceState)
     assert (fault.what, fault.where) != NO_BROKER
 

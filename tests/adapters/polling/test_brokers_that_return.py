@@ -25,13 +25,13 @@ async def test_a_broker_that_is_up_before_it_takes_connections_is_soon_asked_aga
         ConnectError("h:1", ConnectStep.CONNECT, "connection refused"),
         LogDirs((), {}, 0),
     ]
-    has_told = asyncio.Event()
+    reported = asyncio.Event()
 
     async def describe_log_dirs(*_: object) -> LogDirs:
         answer = answers.pop(0)
         if isinstance(answer, ConnectError):
             raise answer
-        has_told.set()
+        reported.set()
         return answer
 
     async def describe_cluster(*_: object) -> ClusterDescription:
@@ -47,7 +47,7 @@ async def test_a_broker_that_is_up_before_it_takes_connections_is_soon_asked_aga
     await polling.brokers.poll()
     asking = asyncio.create_task(polling.log_dirs.run())
     async with asyncio.timeout(5):
-        await has_told.wait()
+        await reported.wait()
     asking.cancel()
 
 

@@ -54,13 +54,13 @@ class Voices:
 
     async def _describe(self, link: NowhereLink) -> QuorumResponse:
         self.asked.append(link.node)
-        said = self.says.get(link.node)
-        if said is None:
+        response = self.says.get(link.node)
+        if response is None:
             await asyncio.Event().wait()
-        if isinstance(said, AdapterError):
-            raise said
-        assert said is not None
-        return said
+        if isinstance(response, AdapterError):
+            raise response
+        assert response is not None
+        return response
 
 
 @pytest.fixture
@@ -68,8 +68,8 @@ def voices(monkeypatch: pytest.MonkeyPatch) -> Voices:
     return Voices(monkeypatch)
 
 
-def controller(told: Told) -> tuple[int, int | None] | str | None:
-    event = told.last(ControllerChanged)
+def controller(events: Told) -> tuple[int, int | None] | str | None:
+    event = events.last(ControllerChanged)
     assert isinstance(event, ControllerChanged)
     return (event.controller.id, event.controller.epoch) if event.controller else event.reason
 
@@ -86,11 +86,11 @@ async def until(fact: Callable[[], bool]) -> None:
 async def test_the_leader_of_the_quorum_is_the_controller_and_is_asked_itself_from_then_on(
     voices: Voices,
 ) -> None:
-    room, told = state()
+    room, events = state()
     question = ControllerPoller(room)
     voices.says = {2: answer(102, 7), HERE[102]: answer(102, 7)}
     await question.poll()
-    assert controller(told) == (102, 7)
+    assert controller(events) == (102, 7)
     await until(lambda: HERE[102] in voices.asked)
     await asyncio.sleep(0)
     voices.asked.clear()
@@ -99,7 +99,7 @@ async def test_the_leader_of_the_quorum_is_the_controller_and_is_asked_itself_fr
 
 
 async def test_when_the_leader_is_gone_everybody_is_asked_and_the_new_one_counts(voices: Voices) -> None:
-    room, told = state()
+    room, events = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 7), HERE[102]: answer(102, 7)}
     await question.poll()
@@ -107,38 +107,38 @@ async def test_when_the_leader_is_gone_everybody_is_asked_and_the_new_one_counts
     await asyncio.sleep(0)
     voices.says = {HERE[102]: NoResponseError("gone"), HERE[101]: answer(101, 8)}
     await question.poll()
-    assert controller(told) == (101, 8)
+    assert controller(events) == (101, 8)
 
 
 async def test_the_rest_between_two_slow_rounds_is_not_taken_for_silence(
     voices: Voices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "UNKNOWN_AFTER_S", PATIENCE_S)
-    room, told = state()
+    room, events = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 7, tells_listeners=False)}
     await question.poll()
     question._responded_at -= 2 * PATIENCE_S
     voices.says = dict.fromkeys((1, 2, 3), NoResponseError("a moment late"))
     await question.poll()
-    assert controller(told) == (102, 7)
+    assert controller(events) == (102, 7)
 
 
 async def test_a_leader_of_the_past_is_not_believed(voices: Voices) -> None:
-    room, told = state()
+    room, events = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 7, tells_listeners=False)}
     await question.poll()
     voices.says = {1: answer(101, 6, tells_listeners=False), 2: answer(103, 8, tells_listeners=False)}
     await question.poll()
     await question.poll()
-    assert controller(told) == (103, 8)
+    assert controller(events) == (103, 8)
 
 
 async def test_a_cluster_that_was_made_anew_at_the_same_addresses_begins_its_epochs_anew(
     voices: Voices,
 ) -> None:
-    room, told = state()
+    room, events = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 57, tells_listeners=False)}
     await question.poll()
@@ -147,22 +147,22 @@ async def test_a_cluster_that_was_made_anew_at_the_same_addresses_begins_its_epo
         await question.poll()
     voices.says = dict.fromkeys((1, 2, 3), answer(101, 1, tells_listeners=False))
     await question.poll()
-    assert controller(told) == (101, 1)
+    assert controller(events) == (101, 1)
 
 
 async def test_a_cluster_that_took_the_place_of_another_in_a_moment_is_believed(voices: Voices) -> None:
     """Nobody was missed long enough to forget the epochs of the old one."""
-    room, told = state()
+    room, events = state()
     room.cluster_id = "old"
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 57, tells_listeners=False)}
     await question.poll()
     voices.says = dict.fromkeys((1, 2, 3), answer(101, 1, tells_listeners=False))
     await question.poll()
-    assert controller(told) != (101, 1)
+    assert controller(events) != (101, 1)
     room.cluster_id = "new"
     await question.poll()
-    assert controller(told) == (101, 1)
+    assert controller(events) == (101, 1)
 
 
 @pytest.mark.parametrize(
@@ -176,13 +176,13 @@ async def test_a_cluster_that_took_the_place_of_another_in_a_moment_is_believed(
     ],
 )
 async def test_without_a_leader_the_reason_is_told(voices: Voices, said: AdapterError, reason: str) -> None:
-    room, told = state()
+    room, events = state()
     voices.says = dict.fromkeys((1, 2, 3), said)
     question = ControllerPoller(room)
     for _ in range(3):
         await question.poll()
-    assert controller(told) == reason
-    quorum = told.last(QuorumObserved)
+    assert controller(events) == reason
+    quorum = events.last(QuorumObserved)
     assert isinstance(quorum, QuorumObserved)
     assert quorum.quorum is None
 
@@ -198,7 +198,7 @@ async def test_to_say_that_nobody_answers_is_not_to_have_heard_somebody(voices: 
 
 
 async def test_a_broker_that_holds_the_question_is_not_asked_twice_and_answers_later(voices: Voices) -> None:
-    room, told = state(brokers=[1])
+    room, events = state(brokers=[1])
     question = ControllerPoller(room)
     held = asyncio.Event()
 
@@ -213,11 +213,11 @@ async def test_a_broker_that_holds_the_question_is_not_asked_twice_and_answers_l
     assert voices.asked == [1]
     held.set()
     await question.poll()
-    assert controller(told) == (101, 9)
+    assert controller(events) == (101, 9)
 
 
 async def test_a_controller_that_answers_says_nothing_of_the_brokers(voices: Voices) -> None:
-    room, told = state()
+    room, events = state()
     question = ControllerPoller(room)
     voices.says = {1: answer(101, 7), HERE[101]: answer(101, 8)}
     await question.poll()
@@ -226,7 +226,7 @@ async def test_a_controller_that_answers_says_nothing_of_the_brokers(voices: Voi
     await asyncio.sleep(0)
     room.heard_at = None
     await question.poll()
-    assert controller(told) == (101, 8)
+    assert controller(events) == (101, 8)
     assert room.heard_at is None
 
 
@@ -241,12 +241,12 @@ async def test_while_brokers_wait_for_a_leader_that_hangs_the_other_controllers_
         name: ConfigValue(name, voters, ConfigSource.STATIC, is_sensitive=False, is_read_only=True)
     }
     voices.says = {HERE[102]: answer(102, 8), HERE[103]: RequestError(6, "NOT_LEADER_OR_FOLLOWER")}
-    room, told = state(bootstrap_controllers=tuple(HERE[node] for node in named))
+    room, events = state(bootstrap_controllers=tuple(HERE[node] for node in named))
     question = ControllerPoller(room)
     await question.poll()
-    assert not any(isinstance(event, ControllerChanged) for event in told)
+    assert not any(isinstance(event, ControllerChanged) for event in events)
     await question.poll()
-    assert controller(told) == (102, 8)
+    assert controller(events) == (102, 8)
 
 
 async def test_controllers_of_another_cluster_are_told_and_not_believed(
@@ -256,15 +256,15 @@ async def test_controllers_of_another_cluster_are_told_and_not_believed(
         return {HERE[101]: "theirs", HERE[102]: "ours"}.get(link.node)  # type: ignore[call-overload]
 
     monkeypatch.setattr(module, "read_controller_cluster_id", cluster_of)
-    room, told = state(bootstrap_controllers=tuple(HERE.values()))
+    room, events = state(bootstrap_controllers=tuple(HERE.values()))
     room.cluster_id = "ours"
     voices.says = {HERE[101]: answer(101, 99), HERE[102]: answer(102, 7)}
     question = ControllerPoller(room)
     await question.poll()
-    assert controller(told) == (102, 7)
+    assert controller(events) == (102, 7)
     assert HERE[101] not in voices.asked
     assert question.foreign.keys() == {HERE[101]}
-    assert told.reasons("controllers") == [
+    assert events.reasons("controllers") == [
         "this controller belongs to cluster theirs, not ours; check --bootstrap-controller"
     ]
 

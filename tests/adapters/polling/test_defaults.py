@@ -31,24 +31,24 @@ def question(monkeypatch: pytest.MonkeyPatch, answers: dict[int, Any]) -> tuple[
 
 
 async def test_a_broker_that_is_silent_is_passed_over(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked, made = question(monkeypatch, {2: TOLD})
-    await asked.poll()
+    poller, made = question(monkeypatch, {2: TOLD})
+    await poller.poll()
     assert made.log.defaults == TOLD
-    assert asked.period_s() == module.PERIOD_S
+    assert poller.period_s() == module.PERIOD_S
 
 
 async def test_a_failure_is_followed_by_another_try_soon(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked, _ = question(monkeypatch, {})
+    poller, _ = question(monkeypatch, {})
     with pytest.raises(NoResponseError) as caught:
-        await asked.poll()
-    asked.on_failure(caught.value)
-    assert asked.period_s() == module.SEARCH_PERIOD_S
+        await poller.poll()
+    poller.on_failure(caught.value)
+    assert poller.period_s() == module.SEARCH_PERIOD_S
 
 
 async def test_a_missing_right_is_not_asked_for_every_second(monkeypatch: pytest.MonkeyPatch) -> None:
     refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
-    asked, _ = question(monkeypatch, dict.fromkeys((1, 2, 3), refusal))
+    poller, _ = question(monkeypatch, dict.fromkeys((1, 2, 3), refusal))
     with pytest.raises(AuthorizationError) as caught:
-        await asked.poll()
-    asked.on_failure(caught.value)
-    assert asked.period_s() == module.PERIOD_S
+        await poller.poll()
+    poller.on_failure(caught.value)
+    assert poller.period_s() == module.PERIOD_S

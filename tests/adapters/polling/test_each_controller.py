@@ -57,10 +57,10 @@ class Controllers:
     async def _known_leader(self, link: NowhereLink, **_: object) -> Leader:
         self.asked.append(link.node)
         assert isinstance(link.node, Address)
-        said = self.says[link.node]
-        if isinstance(said, AdapterError):
-            raise said
-        return said
+        response = self.says[link.node]
+        if isinstance(response, AdapterError):
+            raise response
+        return response
 
     async def _configured(self, _: PollState) -> ConfiguredControllers:
         if isinstance(self.configured, AdapterError):
@@ -78,8 +78,8 @@ def controllers(monkeypatch: pytest.MonkeyPatch) -> Controllers:
     return Controllers(monkeypatch)
 
 
-def told_last(told: Told) -> dict[int | None, ControllerProbe]:
-    event = told.last(ControllersAsked)
+def told_last(events: Told) -> dict[int | None, ControllerProbe]:
+    event = events.last(ControllersAsked)
     assert isinstance(event, ControllersAsked)
     return {each.id: each for each in event.controllers}
 
@@ -98,14 +98,14 @@ async def test_nobody_is_asked_while_the_leader_tells_that_all_are_well(controll
 
 
 async def test_a_lost_quorum_is_told_controller_by_controller(controllers: Controllers) -> None:
-    room, told = state()
+    room, events = state()
     question = EachControllerPoller(room)
     question.learn(answer(behind_s={102: 24.0}))
     controllers.says |= {HERE[101]: REFUSED, HERE[102]: REFUSED, HERE[103]: CANDIDATE}
     controllers.now = NOW + 3
     question.learn(None)
     await question.poll()
-    assert told_last(told) == {
+    assert told_last(events) == {
         101: ControllerProbe(101, "c:101", False, NOW, "connection refused", log_end=1010),
         102: ControllerProbe(102, "c:102", False, NOW - 24, "connection refused", log_end=1020),
         103: ControllerProbe(103, "c:103", True, None, None, None, 9, 1030),
@@ -113,7 +113,7 @@ async def test_a_lost_quorum_is_told_controller_by_controller(controllers: Contr
 
 
 async def test_controllers_are_in_the_order_of_their_numbers(controllers: Controllers) -> None:
-    room, told = state()
+    room, events = state()
     question = EachControllerPoller(room)
     places = dict(zip((11, 9, 10), HERE.values(), strict=True))
     voters = tuple(QuorumReplica(node, 10, 0, 0.25) for node in places)
@@ -122,25 +122,25 @@ async def test_controllers_are_in_the_order_of_their_numbers(controllers: Contro
     )
     question.learn(None)
     await question.poll()
-    assert list(told_last(told)) == [9, 10, 11]
+    assert list(told_last(events)) == [9, 10, 11]
 
 
 async def test_what_is_the_same_is_told_once_and_who_is_back_is_dated(controllers: Controllers) -> None:
-    room, told = state()
+    room, events = state()
     question = EachControllerPoller(room)
     question.learn(answer())
     controllers.says[HERE[102]] = REFUSED
     question.learn(None)
     await question.poll()
     await question.poll()
-    assert len(told) == 1
+    assert len(events) == 1
     controllers.says[HERE[102]], controllers.now = CANDIDATE, NOW + 60
     await question.poll()
-    assert told_last(told)[102].since == NOW + 60
+    assert told_last(events)[102].since == NOW + 60
 
 
 async def test_once_all_are_well_again_they_are_asked_a_last_time(controllers: Controllers) -> None:
-    room, told = state()
+    room, events = state()
     question = EachControllerPoller(room)
     question.learn(answer())
     controllers.says[HERE[102]] = REFUSED
@@ -149,7 +149,7 @@ async def test_once_all_are_well_again_they_are_asked_a_last_time(controllers: C
     controllers.says[HERE[102]] = Leader(101, 8, {})
     question.learn(answer())
     await question.poll()
-    assert [each.answers for each in told_last(told).values()] == [True] * 3
+    assert [each.answers for each in told_last(events).values()] == [True] * 3
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(0):
             await question.poll()
@@ -165,11 +165,11 @@ async def test_whoever_comes_after_the_loss_finds_them_in_the_settings_of_a_brok
 ) -> None:
     controllers.configured = configured
     controllers.says[HERE[101]] = REFUSED
-    room, told = state()
+    room, events = state()
     question = EachControllerPoller(room)
     question.learn(None)
     await question.poll()
-    assert {node: each.answers for node, each in told_last(told).items()} == {
+    assert {node: each.answers for node, each in told_last(events).items()} == {
         101: False,
         102: True,
         103: True,
@@ -178,11 +178,11 @@ async def test_whoever_comes_after_the_loss_finds_them_in_the_settings_of_a_brok
 
 async def test_addresses_without_ids_are_told_where_nobody_names_them(controllers: Controllers) -> None:
     controllers.says = dict.fromkeys(HERE.values(), REFUSED)
-    room, told = state(bootstrap_controllers=(HERE[101],))
+    room, events = state(bootstrap_controllers=(HERE[101],))
     question = EachControllerPoller(room)
     question.learn(None)
     await question.poll()
-    assert told_last(told) == {None: ControllerProbe(None, "c:101", False, None, "connection refused")}
+    assert told_last(events) == {None: ControllerProbe(None, "c:101", False, None, "connection refused")}
 
 
 async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) -> None:
@@ -191,11 +191,11 @@ async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) 
         HERE[103]: REFUSED
     }
     controllers.configured = ConfiguredControllers({}, tuple(HERE.values()))
-    room, told = state()
+    room, events = state()
     question = EachControllerPoller(room)
     question.learn(None)
     await question.poll()
-    event = told.last(ControllersAsked)
+    event = events.last(ControllersAsked)
     assert isinstance(event, ControllersAsked)
     assert [(each.answers, each.since) for each in event.controllers] == [
         (True, None),

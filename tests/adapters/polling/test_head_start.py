@@ -33,12 +33,14 @@ asyncio.run(ask())
 
 
 async def test_the_question_is_on_its_way_when_it_returns() -> None:
-    is_asked = asyncio.Event()
-    stub = Stub({METADATA: lambda asked: NO_TOPICS if asked.tail.endswith(ID_REQUEST) else is_asked.set()})
+    request_seen = asyncio.Event()
+    stub = Stub(
+        {METADATA: lambda request: NO_TOPICS if request.tail.endswith(ID_REQUEST) else request_seen.set()}
+    )
     async with running(stub):
         ahead = await prefetch_metadata(ConnectionConfig(bootstrap_servers=(stub.address,)))
         assert ahead is not None
-        await asyncio.wait_for(is_asked.wait(), PATIENCE_S)
+        await asyncio.wait_for(request_seen.wait(), PATIENCE_S)
         assert not ahead.topics.done()
         await ahead.pool.close()
 

@@ -138,15 +138,15 @@ async def test_topics_that_are_told_before_the_brokers_do_not_hide_the_others(
     login = Login(Brokers({"a", "b", "orders"}, {"orders"}), monkeypatch)
     known, login.state.brokers = login.state.brokers, {}
     login.state.is_oriented.clear()
-    told, sink = asyncio.Event(), login.state.sink
+    reported, sink = asyncio.Event(), login.state.sink
 
     def take(events: Sequence[ClusterEvent]) -> None:
         sink(events)
-        told.set()
+        reported.set()
 
     login.state.sink = take
     asking = asyncio.create_task(login.look())
-    await told.wait()
+    await reported.wait()
     login.state.brokers = known
     login.state.orient()
     assert await asking == ["orders"]

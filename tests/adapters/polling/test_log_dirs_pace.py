@@ -14,10 +14,10 @@ from tests.adapters.polling.poll_states import state
 async def test_the_larger_the_answers_are_the_less_often_they_are_asked_for(
     size: int, period_s: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def told(*_: object) -> LogDirs:
+    async def respond(*_: object) -> LogDirs:
         return LogDirs((), {}, size)
 
-    monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", told)
+    monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", respond)
     question = LogDirsPoller(state()[0])
     await question.poll()
     assert question.period_s() == pytest.approx(period_s)

@@ -40,33 +40,33 @@ async def run(question: Scripted) -> None:
 
 
 async def test_a_fault_is_told_once_and_ends_with_the_first_success() -> None:
-    room, told = state()
+    room, events = state()
     refused = ConnectError("h:1", ConnectStep.CONNECT, "refused")
     await run(Scripted(room, refused, refused, None, None))
-    assert told.reasons("the weather") == ["h:1: connect: refused", None]
+    assert events.reasons("the weather") == ["h:1: connect: refused", None]
 
 
 async def test_one_missing_answer_is_no_fault_because_somebody_else_is_asked_at_once() -> None:
-    room, told = state()
+    room, events = state()
     await run(Scripted(room, NoResponseError("broker 1 is silent"), None))
-    assert told.reasons("the weather") == []
+    assert events.reasons("the weather") == []
     await run(Scripted(room, NoResponseError("silent"), NoResponseError("silent"), None))
-    assert told.reasons("the weather") == ["silent", None]
+    assert events.reasons("the weather") == ["silent", None]
 
 
 async def test_a_fault_that_becomes_urgent_is_told_again_in_the_same_words() -> None:
-    room, told = state()
+    room, events = state()
     for is_urgent in (False, False, True, True):
         room.set_fault("certificate", "broker 1", "ends in 7 days", is_urgent=is_urgent)
-    assert told.reasons("certificate") == ["ends in 7 days"] * 2
+    assert events.reasons("certificate") == ["ends in 7 days"] * 2
 
 
 async def test_faults_of_places_that_are_gone_end() -> None:
-    room, told = state()
+    room, events = state()
     room.set_fault("log dirs", "broker 1", "no answer")
     room.set_fault("log dirs", "broker 2", "no answer")
     room.clear_faults_except("log dirs", ["broker 2"])
-    assert told.reasons("log dirs") == ["no answer", "no answer", None]
+    assert events.reasons("log dirs") == ["no answer", "no answer", None]
 
 
 async def test_hurry_ends_the_rest_at_once() -> None:

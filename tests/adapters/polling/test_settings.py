@@ -56,7 +56,7 @@ def broker(monkeypatch: pytest.MonkeyPatch) -> Broker:
 
 
 async def test_each_topic_is_asked_for_when_it_is_new(broker: Broker) -> None:
-    room, told = state()
+    room, events = state()
     question = SettingsPoller(room)
     question.on_names(["a", "b"], [], [])
     await question.poll()
@@ -64,7 +64,7 @@ async def test_each_topic_is_asked_for_when_it_is_new(broker: Broker) -> None:
     await question.poll()
     await question.poll()
     assert broker.asked == [["a", "b"], ["c"]]
-    event = told.last(SettingsChanged)
+    event = events.last(SettingsChanged)
     assert isinstance(event, SettingsChanged)
     assert event.settings == {"c": TopicSettings(min_isr=2, cleanup_policy="delete")}
 
@@ -81,7 +81,7 @@ async def test_what_matters_goes_first_in_bounded_batches_of_which_some_are_unde
     await question.poll()
     assert broker.asked[0][0] == names[-1]
     assert set(names[-3:]) == set(broker.asked[0][:3])
-    assert [len(asked) for asked in broker.asked] == [BATCH] * MAX_IN_FLIGHT
+    assert [len(request) for request in broker.asked] == [BATCH] * MAX_IN_FLIGHT
     assert not question.all_asked.is_set()
     await question.poll()
     assert question.all_asked.is_set()
@@ -160,7 +160,7 @@ async def test_a_command_asks_for_half_over_each_of_two_connections(broker: Brok
     assert question.has_unrequested_topics
     await asking
     assert broker.lanes == [Lane.BULK, Lane.WHOLE]
-    assert [len(asked) for asked in broker.asked] == [BATCH + 1, BATCH]
+    assert [len(request) for request in broker.asked] == [BATCH + 1, BATCH]
     assert question.has_unrequested_topics
     await question.poll()
     assert broker.asked[-1] == ["new"]
@@ -168,45 +168,45 @@ async def test_a_command_asks_for_half_over_each_of_two_connections(broker: Brok
 
 
 async def test_one_answer_of_several_that_fails_costs_only_its_own_topics(broker: Broker) -> None:
-    room, told = state()
+    room, events = state()
     question = SettingsPoller(room)
     question.on_names([f"t{i:05}" for i in range(2 * BATCH)], [], [])
     broker.fails_at = "t00000"
     with pytest.raises(NoResponseError):
         await question.poll()
     assert question.left == BATCH
-    assert len([event for event in told if isinstance(event, SettingsChanged)]) == 1
+    assert len([event for event in events if isinstance(event, SettingsChanged)]) == 1
 
 
 async def test_a_topic_that_may_not_be_described_is_a_fault_and_stays_unknown(broker: Broker) -> None:
-    room, told = state()
+    room, events = state()
     question = SettingsPoller(room)
     broker.refuses["secret"] = AuthorizationError(
         29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on Topic"
     )
     question.on_names(["open", "secret"], [], [])
     await question.poll()
-    event = told.last(SettingsChanged)
+    event = events.last(SettingsChanged)
     assert isinstance(event, SettingsChanged)
     assert set(event.settings) == {"open"}
-    assert told.reasons("min.insync.replicas") == ["1 or more topics: needs DescribeConfigs on Topic"]
+    assert events.reasons("min.insync.replicas") == ["1 or more topics: needs DescribeConfigs on Topic"]
 
 
 async def test_a_broker_that_has_not_heard_of_a_topic_yet_is_asked_again(broker: Broker) -> None:
-    room, told = state()
+    room, events = state()
     question = SettingsPoller(room)
     for name in ("new", "gone"):
         broker.refuses[name] = RequestError(3, "UNKNOWN_TOPIC_OR_PARTITION", "no such topic")
     question.on_names(["new", "gone"], [], [])
     await question.poll()
-    assert not any(isinstance(event, SettingsChanged) for event in told)
+    assert not any(isinstance(event, SettingsChanged) for event in events)
     assert question.period_s() > 0, "not at once: it needs a moment"
     question.on_names([], ["gone"], [])
     broker.refuses.clear()
     await question.poll()
     await question.poll()
     assert broker.asked == [["new", "gone"], ["new"]]
-    event = told.last(SettingsChanged)
+    event = events.last(SettingsChanged)
     assert isinstance(event, SettingsChanged)
     assert set(event.settings) == {"new"}
 
@@ -230,7 +230,7 @@ async def test_a_topic_that_ends_while_it_is_asked_for(
     broker: Broker, monkeypatch: pytest.MonkeyPatch, fresh: list[str], removed: list[str], asked: int
 ) -> None:
     """Made anew under its name it is asked for again; deleted, never more."""
-    room, told = state()
+    room, events = state()
     question = SettingsPoller(room)
     question.on_names(["a"], [], [])
     describe = module.fetch_topic_settings
@@ -244,9 +244,9 @@ async def test_a_topic_that_ends_while_it_is_asked_for(
     broker.refuses = {"a": RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION")}
     monkeypatch.setattr(module, "fetch_topic_settings", describe_meanwhile)
     await question.poll()
-    assert not any(isinstance(event, SettingsChanged) for event in told)
+    assert not any(isinstance(event, SettingsChanged) for event in events)
     broker.refuses = {}
     for _ in range(5):
         await question.poll()
     assert broker.asked == [["a"]] * asked
-    assert sum(isinstance(event, SettingsChanged) for event in told) == asked - 1
+    assert sum(isinstance(event, SettingsChanged) for event in events) == asked - 1

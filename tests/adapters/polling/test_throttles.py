@@ -47,27 +47,27 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
 
     monkeypatch.setattr(throttles, "describe_broker_configs", of_brokers)
     monkeypatch.setattr(throttles, "describe_topic_configs", of_topics)
-    room, told = state()
+    room, events = state()
     room.is_moving = False
     moving = ReassignmentsPoller(room)
     moving.first_round.set()
-    return rates, lists, room, told, ThrottlesPoller(room, [moving], lambda: lists)
+    return rates, lists, room, events, ThrottlesPoller(room, [moving], lambda: lists)
 
 
 async def test_a_throttle_is_told_where_nothing_is_moved_until_it_is_taken_off(cluster: Cluster) -> None:
-    rates, _, room, told, question = cluster
+    rates, _, room, events, question = cluster
     room.is_moving = True
     await question.poll()
-    assert told.reasons(THROTTLE) == [], "it belongs to a move, as far as is known"
+    assert events.reasons(THROTTLE) == [], "it belongs to a move, as far as is known"
     room.is_moving = False
     await question.poll()
-    assert (told.reasons(THROTTLE), room.fault_locations(THROTTLE)) == (
+    assert (events.reasons(THROTTLE), room.fault_locations(THROTTLE)) == (
         [LEFTOVER_THROTTLE_MESSAGE],
         ["broker 2"],
     )
     rates[2] = None
     await question.poll()
-    assert told.reasons(THROTTLE) == [LEFTOVER_THROTTLE_MESSAGE, None]
+    assert events.reasons(THROTTLE) == [LEFTOVER_THROTTLE_MESSAGE, None]
 
 
 def test_what_is_moved_is_known_where_the_metadata_log_is_followed() -> None:
@@ -93,11 +93,11 @@ async def test_reassignments_that_cannot_be_listed_may_be_running(monkeypatch: p
 
 
 async def test_a_broker_that_is_busy_is_soon_asked_again(cluster: Cluster) -> None:
-    rates, _, room, told, question = cluster
+    rates, _, room, events, question = cluster
     await question.poll()
     usual_s, rates[2] = question.period_s(), ""
     await question.poll()
-    assert (told.reasons(THROTTLE), room.fault_locations(THROTTLE)) == (
+    assert (events.reasons(THROTTLE), room.fault_locations(THROTTLE)) == (
         [LEFTOVER_THROTTLE_MESSAGE],
         ["broker 2"],
     )
@@ -114,7 +114,7 @@ async def test_a_broker_that_is_busy_is_soon_asked_again(cluster: Cluster) -> No
 
 
 async def test_a_rate_that_is_for_no_replica_slows_nothing(cluster: Cluster) -> None:
-    _, lists, _, told, question = cluster
+    _, lists, _, events, question = cluster
     lists["audit"] = ""
     await question.poll()
-    assert told.reasons(THROTTLE) == []
+    assert events.reasons(THROTTLE) == []

@@ -49,21 +49,21 @@ async def details(cluster: FakeCluster) -> TopicDetails:
 
 
 async def test_offsets_are_asked_of_the_leaders(cluster: FakeCluster) -> None:
-    told = await details(cluster)
+    result = await details(cluster)
     assert sorted(cluster.receivers(ApiKey.LIST_OFFSETS)) == [1, 1, 2, 2]
-    assert told.earliest == {0: 0, 1: 1, 2: 2}
-    assert told.latest == {0: 100, 1: 101, 2: 102}
-    assert told.eligible_leaders == {0: (), 3: (2,)}
-    assert [value.name for value in told.configs or ()] == ["a", "b"]
-    assert [value.name for value in told.overrides] == ["a"]
-    assert told.faults == ()
+    assert result.earliest == {0: 0, 1: 1, 2: 2}
+    assert result.latest == {0: 100, 1: 101, 2: 102}
+    assert result.eligible_leaders == {0: (), 3: (2,)}
+    assert [value.name for value in result.configs or ()] == ["a", "b"]
+    assert [value.name for value in result.overrides] == ["a"]
+    assert result.faults == ()
 
 
 async def test_a_broker_that_does_not_answer_costs_only_its_own_partitions(cluster: FakeCluster) -> None:
     cluster.failing = {2: NoResponseError("no answer in 1 s")}
-    told = await details(cluster)
-    assert told.latest == {0: 100, 2: 102}
-    assert [(fault.what, fault.where, fault.reason) for fault in told.faults] == [
+    result = await details(cluster)
+    assert result.latest == {0: 100, 2: 102}
+    assert [(fault.what, fault.where, fault.reason) for fault in result.faults] == [
         ("offsets", "orders, broker 2", "no answer in 1 s"),
     ]
 
@@ -92,10 +92,10 @@ async def test_what_a_cluster_does_not_know_is_no_fault_and_what_it_denies_is_on
 
     monkeypatch.setattr(topic_details, "describe_partitions_by_topic", unknown)
     monkeypatch.setattr(topic_details, "describe_topic_configs", denied)
-    told = await details(cluster)
-    assert told.eligible_leaders is None
-    assert told.configs is None
-    assert told.overrides == ()
-    assert [(fault.what, fault.reason) for fault in told.faults] == [
+    result = await details(cluster)
+    assert result.eligible_leaders is None
+    assert result.configs is None
+    assert result.overrides == ()
+    assert [(fault.what, fault.reason) for fault in result.faults] == [
         ("configuration", "needs DescribeConfigs on topic orders")
     ]

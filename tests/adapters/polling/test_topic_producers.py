@@ -36,10 +36,10 @@ def wrote(producer: int, at: int, open_since: int = -1, epoch: int = 0) -> Mappi
 def leader(parts: Mapping[int, list[Mapping[str, Any]] | int], *more: tuple[int, Mapping[str, Any]]) -> Link:
     """An error code stands for a partition that is refused. `more`: answers of its coordinator."""
     rows = [
-        {"partition_index": index, "error_code": told, "active_producers": []}
-        if isinstance(told, int)
-        else {"partition_index": index, "active_producers": told}
-        for index, told in parts.items()
+        {"partition_index": index, "error_code": producers, "active_producers": []}
+        if isinstance(producers, int)
+        else {"partition_index": index, "active_producers": producers}
+        for index, producers in parts.items()
     ]
     answers = [(DESCRIBE_PRODUCERS, {"topics": [{"name": "orders", "partitions": rows}]}), *more]
     ranges = {api: VersionRange(0, 0) for api, _ in answers}
@@ -75,27 +75,27 @@ async def test_producers_with_their_partitions_and_open_transactions() -> None:
         1: leader({0: [wrote(7, 10, epoch=4), wrote(8, 99)], 2: [wrote(7, 30, 12, epoch=5)]}, *coordinator),
         2: leader({1: [wrote(8, 50), wrote(9, 100)]}),
     })  # fmt: skip
-    told = await fetch_topic_producers(pool, TOPIC, [1, 2], timeout_s=1)
-    assert [(one.id, sorted(one.on), one.last_write_ms) for one in told.producers] == [
+    result = await fetch_topic_producers(pool, TOPIC, [1, 2], timeout_s=1)
+    assert [(one.id, sorted(one.on), one.last_write_ms) for one in result.producers] == [
         (7, [0, 2], 30), (9, [1], 100), (8, [0, 1], 99),
     ]  # fmt: skip
-    first = told.producers[0]
+    first = result.producers[0]
     assert (first.epoch, first.open_since) == (5, {2: 12})
     assert first.transaction is not None
     assert first.transaction.transactional_id == "payer"
     assert first.verdict(2).status is TransactionStatus.LIVE
-    assert told.faults == ()
+    assert result.faults == ()
 
 
 async def test_one_silent_leader_costs_only_its_partitions() -> None:
-    told = await fetch_topic_producers(
+    result = await fetch_topic_producers(
         Pool({1: leader({0: [wrote(7, 10)], 2: []}), 2: Silent()}), TOPIC, [1, 2], timeout_s=1
     )
-    assert [one.id for one in told.producers] == [7]
-    assert [(fault.where, fault.reason) for fault in told.faults] == [
+    assert [one.id for one in result.producers] == [7]
+    assert [(fault.where, fault.reason) for fault in result.faults] == [
         ("orders, broker 2", "did not answer in 5 s")
     ] * 2
-    assert [fault.what for fault in told.faults] == ["producers", "transactional IDs"]
+    assert [fault.what for fault in result.faults] == ["producers", "transactional IDs"]
 
 
 async def test_where_nothing_is_told_it_says_why() -> None:

@@ -55,7 +55,7 @@ class Busy(Stub):
         known = described.DescribeClusterBroker(
             broker_id=BrokerId(1), host=self.address.host, port=i32(self.address.port), rack=None
         )
-        told = described.DescribeClusterResponse(
+        response = described.DescribeClusterResponse(
             throttle_time=i32Timedelta.parse(timedelta(0)),
             error_code=ErrorCode.none,
             cluster_id="c",
@@ -63,19 +63,19 @@ class Busy(Stub):
             brokers=(known,),
         )
         stream = io.BytesIO()
-        entity_writer(described.DescribeClusterResponse)(stream, told)
+        entity_writer(described.DescribeClusterResponse)(stream, response)
         return b"\0" + stream.getvalue()
 
 
 @asynccontextmanager
 async def polled(stub: Stub) -> AsyncIterator[Told]:
-    told, pool = Told(), BrokerPool([stub.address])
+    events, pool = Told(), BrokerPool([stub.address])
     target = ConnectionConfig(bootstrap_servers=(stub.address,), traffic_bytes_per_s=LIMIT)
     source = PollSource(target, pool, pool, with_log_dirs=False, with_rates=False)
-    running_source = asyncio.create_task(source.run(told))
+    running_source = asyncio.create_task(source.run(events))
     source.set_pace(HURRY)
     try:
-        yield told
+        yield events
     finally:
         running_source.cancel()
         await asyncio.wait([running_source])

@@ -15,12 +15,12 @@ from tests.adapters.polling.poll_states import NowhereLink, state
 async def test_releases_that_are_remembered_are_not_heard_anew(monkeypatch: pytest.MonkeyPatch) -> None:
     is_up = True
 
-    async def told(_: object) -> ApiVersions:
+    async def respond(_: object) -> ApiVersions:
         if not is_up:
             raise ConnectError("h:1", ConnectStep.CONNECT, "refused")
         return ApiVersions({})
 
-    monkeypatch.setattr(mode_and_log_dirs, "api_versions", told)
+    monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)
     monkeypatch.setattr(mode_and_log_dirs, "infer_release", lambda _: "4.4")
     monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
     room, _ = state()
@@ -32,28 +32,28 @@ async def test_releases_that_are_remembered_are_not_heard_anew(monkeypatch: pyte
 
 
 async def test_only_who_was_silent_is_soon_asked_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked: list[object] = []
+    queried: list[object] = []
     silent = {2}
 
-    async def told(link: NowhereLink) -> ApiVersions:
-        asked.append(link.node)
+    async def respond(link: NowhereLink) -> ApiVersions:
+        queried.append(link.node)
         if link.node in silent:
             raise ConnectError("h:1", ConnectStep.CONNECT, "refused")
         return ApiVersions({})
 
-    monkeypatch.setattr(mode_and_log_dirs, "api_versions", told)
+    monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)
     monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
     room, events = state()
     question = ModePoller(room)
     await question.poll()
-    assert (asked, question.period_s()) == ([1, 2, 3], mode_and_log_dirs.RETRY_INTERVAL_S)
+    assert (queried, question.period_s()) == ([1, 2, 3], mode_and_log_dirs.RETRY_INTERVAL_S)
     await question.poll()
-    assert (asked, question.period_s()) == ([1, 2, 3, 2], 2 * mode_and_log_dirs.RETRY_INTERVAL_S), (
+    assert (queried, question.period_s()) == ([1, 2, 3, 2], 2 * mode_and_log_dirs.RETRY_INTERVAL_S), (
         "who stays silent can wait"
     )
     silent.clear()
     await question.poll()
-    assert (asked, question.period_s()) == ([1, 2, 3, 2, 2], mode_and_log_dirs.MODE_PERIOD_S)
+    assert (queried, question.period_s()) == ([1, 2, 3, 2, 2], mode_and_log_dirs.MODE_PERIOD_S)
     assert events.reasons("broker versions") == ["h:1: connect: refused", None]
 
 
@@ -62,12 +62,12 @@ async def test_a_broker_that_lets_us_wait_is_not_called_well_meanwhile(
 ) -> None:
     answers = asyncio.Event()
 
-    async def told(link: NowhereLink) -> ApiVersions:
+    async def respond(link: NowhereLink) -> ApiVersions:
         if link.node == 2:
             await answers.wait()
         return ApiVersions({})
 
-    monkeypatch.setattr(mode_and_log_dirs, "api_versions", told)
+    monkeypatch.setattr(mode_and_log_dirs, "api_versions", respond)
     monkeypatch.setattr(mode_and_log_dirs, "detect_mode", lambda _: Mode.KRAFT)
     monkeypatch.setattr(mode_and_log_dirs, "LATE_S", 0.0)
     room, events = state()

@@ -66,27 +66,27 @@ class Asked:
         await self.whole.poll()
 
 
-def topics_in(told: Told) -> int:
-    return sum(len(event.topics) for event in told if isinstance(event, TopicsReplaced))
+def topics_in(events: Told) -> int:
+    return sum(len(event.topics) for event in events if isinstance(event, TopicsReplaced))
 
 
 async def test_topics_on_screen_are_told_of_when_they_change(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked = Asked(monkeypatch)
-    assert await asked.see(leader=1) == 1
-    asked.state.heard_at = None
-    assert await asked.see(leader=1, controller=2) == 0, "brokers name any of them as the controller"
-    assert asked.state.heard_at is not None
-    assert await asked.see(leader=2) == 1
+    harness = Asked(monkeypatch)
+    assert await harness.see(leader=1) == 1
+    harness.state.heard_at = None
+    assert await harness.see(leader=1, controller=2) == 0, "brokers name any of them as the controller"
+    assert harness.state.heard_at is not None
+    assert await harness.see(leader=2) == 1
 
 
 async def test_they_are_told_of_again_when_another_broker_said_something_else(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    asked = Asked(monkeypatch)
-    await asked.see_all(leader=1)
-    assert await asked.see(leader=2) == 1
-    await asked.see_all(leader=3)
-    assert await asked.see(leader=2) == 1
+    harness = Asked(monkeypatch)
+    await harness.see_all(leader=1)
+    assert await harness.see(leader=2) == 1
+    await harness.see_all(leader=3)
+    assert await harness.see(leader=2) == 1
 
 
 ALL = (topic("orders", 3), topic("other", 3))
@@ -101,33 +101,33 @@ async def test_what_only_the_screen_was_told_ends_when_it_shows_something_else(
     monkeypatch: pytest.MonkeyPatch, said: T
 ) -> None:
     """The answers about all topics are the same as before, and would tell nothing."""
-    asked = Asked(monkeypatch)
-    await asked.ask_whole(*ALL)
-    await asked.ask_visible(said)
-    before = asked.topics.get("orders")
+    harness = Asked(monkeypatch)
+    await harness.ask_whole(*ALL)
+    await harness.ask_visible(said)
+    before = harness.topics.get("orders")
     assert before is None or before.health.under_replicated == 3
-    asked.state.watched = frozenset({"other"})
-    await asked.ask_visible(ALL[1])
-    await asked.ask_whole(*ALL)
-    after = asked.topics.get("orders")
+    harness.state.watched = frozenset({"other"})
+    await harness.ask_visible(ALL[1])
+    await harness.ask_whole(*ALL)
+    after = harness.topics.get("orders")
     assert after is not None
     assert after.health.under_replicated == 0
-    asked.told.clear()
-    await asked.ask_whole(*ALL)
-    assert topics_in(asked.told) == 0
+    harness.told.clear()
+    await harness.ask_whole(*ALL)
+    assert topics_in(harness.told) == 0
 
 
 async def test_a_broker_that_is_only_starting_deletes_no_topic(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked = Asked(monkeypatch)
-    await asked.ask_whole(*ALL)
+    harness = Asked(monkeypatch)
+    await harness.ask_whole(*ALL)
     with pytest.raises(NoResponseError, match="still starting"):
-        await asked.ask_whole(brokers=())
-    assert len(asked.topics) == 2
+        await harness.ask_whole(brokers=())
+    assert len(harness.topics) == 2
 
     async def gone(_: object, names: Sequence[str]) -> RawMetadata:
         return RawMetadata(VERSION, answer(VERSION, [T(name, error=3) for name in names]))
 
     monkeypatch.setattr(missing, "fetch_metadata", gone)
-    asked.state.on_disk.update(dict.fromkeys(asked.state.brokers, ()))
-    await asked.ask_whole()
-    assert len(asked.topics) == 0
+    harness.state.on_disk.update(dict.fromkeys(harness.state.brokers, ()))
+    await harness.ask_whole()
+    assert len(harness.topics) == 0

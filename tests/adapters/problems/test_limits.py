@@ -62,8 +62,8 @@ def test_what_is_ignored_is_not_counted_among_many_either(kind: str, in_sync: tu
 async def test_a_cluster_obeys_those_of_its_profile() -> None:
     made = make_cluster(ConnectionConfig(bootstrap_servers=(Address("127.0.0.1", 1),), limits=LIMITS))
     seen = kraft([topic("test-a", [partition(0, (1,))]), topic("audit", [partition(0, (1,))])])
-    told = made.pictures.problems.check(seen, now=NOW).problems
-    assert [problem.key for problem in told] == ["one-copy:audit"]
+    problems = made.pictures.problems.check(seen, now=NOW).problems
+    assert [problem.key for problem in problems] == ["one-copy:audit"]
 
 
 def test_a_broker_that_is_ignored_does_not_hide_partitions_that_refuse_writes() -> None:

@@ -46,8 +46,8 @@ def test_two_that_would_explain_each_other_are_not_both_gone():
         Severity.AMBER,
         may_follow_from=("no-controller",),
     )
-    told = link_causes([one, other])
-    assert [problem.explained_by for problem in told] == ["broker-missing:3", None]
+    problems = link_causes([one, other])
+    assert [problem.explained_by for problem in problems] == ["broker-missing:3", None]
 
 
 def test_red_first_then_what_stops_most_partitions():

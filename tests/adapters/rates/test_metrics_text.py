@@ -77,17 +77,17 @@ def test_other_text_tells_nothing() -> None:
 
 
 def test_jolokia() -> None:
-    asked = json.loads(jolokia_request())
+    requests = json.loads(jolokia_request())
     topics = {"kafka.server:name=BytesInPerSec,topic=orders,type=BrokerTopicMetrics": {"Count": 1000}}
     quoted = {'kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec,topic="a.b"': {"Count": 5}}
     values = (1500, topics, 30, quoted, 0.93)
     answers = [
-        {"request": one, "value": value, "status": 200} for one, value in zip(asked, values, strict=True)
+        {"request": one, "value": value, "status": 200} for one, value in zip(requests, values, strict=True)
     ]
     assert parse_jolokia(json.dumps(answers)) == BrokerCounters(
         1500.0, 30.0, {"orders": 1000.0}, {"a.b": 5.0}, 0.93
     )
-    missing = [{"request": one, "error": "InstanceNotFoundException", "status": 404} for one in asked]
+    missing = [{"request": one, "error": "InstanceNotFoundException", "status": 404} for one in requests]
     assert parse_jolokia(json.dumps(missing)) == BrokerCounters()
 
 

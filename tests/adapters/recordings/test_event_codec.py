@@ -78,14 +78,14 @@ def test_what_a_later_program_added_is_left_out() -> None:
 
 
 def test_a_value_with_a_secret_name_is_not_written() -> None:
-    told = {
+    configs = {
         "sasl.jaas.config": "planted",
         "ssl.keystore.password": None,
         "retention.ms": "1",
         "X.Secret": "planted",
     }
     blobs: Blobs = []
-    payload = pack_payload(encode_event(ConfigsChanged(stamp(), "broker", "1", told), blobs), blobs)
+    payload = pack_payload(encode_event(ConfigsChanged(stamp(), "broker", "1", configs), blobs), blobs)
     assert b"planted" not in payload
     event = decode_event(*unpack_payload(payload))
     assert isinstance(event, ConfigsChanged)

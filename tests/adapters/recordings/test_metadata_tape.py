@@ -268,11 +268,11 @@ def test_any_bytes_are_survived(folder: Folder) -> None:
 
 
 def test_it_is_the_state_of_the_image(folder: Folder) -> None:
-    image, told = MetadataImage(), dict[str, Any]()
+    image, emitted = MetadataImage(), dict[str, Any]()
     for path in sorted(folder.path.glob("*.log")):
         for batch in iter_log_batches(path.read_bytes()):
             for event in image.apply_batch(batch, seen_at=0.0):
-                told.update({each.name: each.table for each in getattr(event, "topics", ())})
+                emitted.update({each.name: each.table for each in getattr(event, "topics", ())})
     player = Player(MetadataLogTape(folder.path))
     player.seek(player.tape.ends_at)
-    assert {each.name: each.table for each in player.snapshot.topics} == told
+    assert {each.name: each.table for each in player.snapshot.topics} == emitted

@@ -223,18 +223,18 @@ def test_where_nothing_was_recorded_the_picture_grows_old(path: Path) -> None:
 
 
 def test_a_gap_is_told(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    told: list[Gap] = []
+    gaps: list[Gap] = []
     from ktui.adapters.live.reducer import TimelineReducer
 
     apply = TimelineReducer.apply
 
     def listening(self: TimelineReducer, events: object) -> object:
-        told.extend(event for event in events if isinstance(event, Gap))  # type: ignore[attr-defined]
+        gaps.extend(event for event in events if isinstance(event, Gap))  # type: ignore[attr-defined]
         return apply(self, events)  # type: ignore[arg-type]
 
     monkeypatch.setattr(TimelineReducer, "apply", listening)
     test_time_in_which_nothing_was_recorded_is_passed_over(path)
-    assert [gap.reason for gap in told] == [
+    assert [gap.reason for gap in gaps] == [
         "nothing was recorded between 2023-11-14T22:13:30Z and 2023-11-14T23:36:51Z"
     ]
 

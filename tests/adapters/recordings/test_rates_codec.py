@@ -52,9 +52,9 @@ def bits(values: array[float]) -> bytes:
     return values.tobytes()
 
 
-def of_picture(picture: SeriesSnapshot[Any]) -> Any:
-    tiers = [[(f.at, f.clock, bits(f.values)) for f in tier] for tier in picture.tiers]
-    return dict(picture.slots), tiers, bits(picture.shown)
+def of_picture(snapshot: SeriesSnapshot[Any]) -> Any:
+    tiers = [[(f.at, f.clock, bits(f.values)) for f in tier] for tier in snapshot.tiers]
+    return dict(snapshot.slots), tiers, bits(snapshot.shown)
 
 
 def everything(view: RatesSnapshot) -> dict[str, Any]:

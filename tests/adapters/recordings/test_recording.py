@@ -203,9 +203,9 @@ def test_foreign_files_are_named_as_such(path: Path) -> None:
         whole[:9] + b"x" + whole[10:]: "header is corrupt",
         b"\0" * 1_000: "is not a ktui recording",
     }
-    for content, sentence in cases.items():
+    for content, message in cases.items():
         path.write_bytes(content)
-        with pytest.raises(ConfigError, match=sentence):
+        with pytest.raises(ConfigError, match=message):
             Recording(path)
     with pytest.raises(ConfigError, match="No such file"):
         Recording(path.with_name("none"))

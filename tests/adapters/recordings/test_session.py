@@ -17,23 +17,23 @@ from ktui.adapters.recordings.writer import RecordingFile
 from tests.support.patience import PATIENCE_S
 
 
-def made_up_session(folder: Path, pictures: StatePublisher) -> RecordingSession:
+def made_up_session(folder: Path, publisher: StatePublisher) -> RecordingSession:
     poll = SimpleNamespace(rates=SimpleNamespace(store=RateStore(), pin=lambda topics: None))
     cluster: Any = SimpleNamespace(poll=poll, last_error=lambda: None, period_s=lambda: 1.0)
-    cluster.pictures, cluster.heard_at = pictures, lambda: None
+    cluster.pictures, cluster.heard_at = publisher, lambda: None
     return RecordingSession(cluster, RecordingFile(folder / "made-up.ktui", limit_bytes=1 << 20), "made-up")
 
 
 async def test_a_recorder_that_has_finished_is_told_nothing_more(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    pictures, told = StatePublisher(), list[object]()
-    monkeypatch.setattr(Recorder, "rates", told.append)
-    session = made_up_session(tmp_path, pictures)
-    pictures.take_rates(EMPTY_RATES)
+    publisher, reported = StatePublisher(), list[object]()
+    monkeypatch.setattr(Recorder, "rates", reported.append)
+    session = made_up_session(tmp_path, publisher)
+    publisher.take_rates(EMPTY_RATES)
     session.finish()
-    pictures.take_rates(EMPTY_RATES)
-    assert told == [EMPTY_RATES]
+    publisher.take_rates(EMPTY_RATES)
+    assert reported == [EMPTY_RATES]
 
 
 async def test_a_recording_is_as_long_as_asked_for_when_the_clock_is_set_back(

@@ -87,13 +87,13 @@ def test_what_sources_only_repeat_is_not_reduced_again() -> None:
 
 
 def test_the_moment_is_shown_first_and_what_happened_before_follows() -> None:
-    tape, pictures = Recording(FIRST_RELEASE), SimpleQueue[ClusterState]()
+    tape, states = Recording(FIRST_RELEASE), SimpleQueue[ClusterState]()
     played, feed = Player(tape), ReplayFeed(Player(tape), is_running=False)
     played.play_until(tape.ends_at)
     feed.seek(tape.ends_at)
-    feed.start(pictures.put)
+    feed.start(states.put)
     try:
-        _, first, second = (pictures.get(timeout=PATIENCE_S) for _ in range(3))
+        _, first, second = (states.get(timeout=PATIENCE_S) for _ in range(3))
     finally:
         feed.stop()
     assert picture(first.snapshot) == picture(second.snapshot) == picture(played.snapshot)

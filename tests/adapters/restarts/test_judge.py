@@ -29,16 +29,18 @@ def orders(
     return topic("orders", [partition(0, replicas, isr)], settings=settings, **fields)
 
 
-def verdict(snapshot: ClusterSnapshot, node: int = 1, **asked: int | Sequence[int]) -> StopVerdict:
-    found = assess_stop(snapshot, **asked).verdict_for(node)  # type: ignore[arg-type]
+def verdict(snapshot: ClusterSnapshot, node: int = 1, **options: int | Sequence[int]) -> StopVerdict:
+    found = assess_stop(snapshot, **options).verdict_for(node)  # type: ignore[arg-type]
     assert found is not None
     return found
 
 
 def said(found: StopVerdict) -> tuple[str, ...]:
     """`block offline 2`: what speaks against it, and for whom it waits."""
-    told = [("block", reason) for reason in found.blocks] + [("warning", reason) for reason in found.warnings]
-    return tuple(" ".join((how, reason.kind, *map(str, reason.waits_for))) for how, reason in told) or YES
+    reasons = [("block", reason) for reason in found.blocks] + [
+        ("warning", reason) for reason in found.warnings
+    ]
+    return tuple(" ".join((how, reason.kind, *map(str, reason.waits_for))) for how, reason in reasons) or YES
 
 
 @pytest.mark.parametrize(
@@ -238,14 +240,14 @@ def test_a_controller_of_which_nobody_tells_may_not_be_stopped() -> None:
 
 
 def test_that_no_controller_is_active_is_told_once() -> None:
-    asked = (ControllerProbe(101, "c:101", True), ControllerProbe(102, "c:102", False))
-    snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=asked)
+    probes = (ControllerProbe(101, "c:101", True), ControllerProbe(102, "c:102", False))
+    snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=probes)
     assert said(verdict(snapshot, 101)) == ("block no-majority 102",)
 
 
 def test_controllers_behind_a_firewall_are_not_taken_for_stopped() -> None:
-    asked = tuple(ControllerProbe(node, f"c:{node}", False) for node in (101, 102, 103))
-    found = verdict(kraft([], quorum=None, controller=None, has_no_controller=True, controllers=asked), 102)
+    probes = tuple(ControllerProbe(node, f"c:{node}", False) for node in (101, 102, 103))
+    found = verdict(kraft([], quorum=None, controller=None, has_no_controller=True, controllers=probes), 102)
     assert (found.is_away, found.may_stop) == (False, False)
 
 

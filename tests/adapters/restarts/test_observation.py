@@ -64,12 +64,12 @@ def test_controllers_by_the_quorum_and_without_one_by_their_own_answers() -> Non
 
     assert controllers() == [(101, True, True), (102, True, False), (103, True, False)]
     assert [is_up for _, is_up, _ in controllers(quorum=quorum(behind_s=30.0))] == [True, False, False]
-    asked = (ControllerProbe(101, None, answers=False), ControllerProbe(102, None, answers=True))
-    assert controllers(quorum=None, controller=None, controllers=asked) == [
+    probes = (ControllerProbe(101, None, answers=False), ControllerProbe(102, None, answers=True))
+    assert controllers(quorum=None, controller=None, controllers=probes) == [
         (101, False, False),
         (102, True, False),
     ]
-    behind_a_firewall = tuple(replace(each, answers=False) for each in asked)
+    behind_a_firewall = tuple(replace(each, answers=False) for each in probes)
     assert controllers(quorum=None, controller=None, controllers=behind_a_firewall) == []
 
 

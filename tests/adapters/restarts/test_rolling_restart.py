@@ -49,24 +49,24 @@ class Looks:
 
 
 def test_brokers_go_first_and_the_active_controller_last() -> None:
-    looks = Looks(*VOTERS, THREE, ONE, TWO)
+    polls = Looks(*VOTERS, THREE, ONE, TWO)
     went = []
-    while looks.round.advice is RestartAdvice.STOP:
-        assert looks.next is not None
-        went.append(looks.next)
-        looks.restart(looks.nodes[looks.next])
+    while polls.round.advice is RestartAdvice.STOP:
+        assert polls.next is not None
+        went.append(polls.next)
+        polls.restart(polls.nodes[polls.next])
     assert went == [1, 2, 3, 101, 103, 102]
-    assert looks.round.advice is RestartAdvice.DONE
+    assert polls.round.advice is RestartAdvice.DONE
 
 
 def test_an_active_controller_that_is_a_broker_goes_last() -> None:
-    looks = Looks(replace(ONE, is_active=True), TWO, THREE)
-    assert [turn.node.id for turn in looks.round.in_order] == [2, 3, 1]
+    polls = Looks(replace(ONE, is_active=True), TWO, THREE)
+    assert [turn.node.id for turn in polls.round.in_order] == [2, 3, 1]
 
 
 def test_nobody_is_next_until_who_went_is_in_sync_and_leads_again() -> None:
-    looks = Looks(ONE, TWO)
-    assert (looks.round.advice, looks.next) == (RestartAdvice.STOP, 1)
+    polls = Looks(ONE, TWO)
+    assert (polls.round.advice, polls.next) == (RestartAdvice.STOP, 1)
     stages = []
     for node in (
         replace(ONE, is_up=False, behind=4),
@@ -75,8 +75,8 @@ def test_nobody_is_next_until_who_went_is_in_sync_and_leads_again() -> None:
         replace(ONE, leaders_away=2),
         ONE,
     ):
-        stages.append(looks.look(node, later_s=SETTLE_TIME_S).turns[1].stage)
-        assert (looks.round.advice is RestartAdvice.WAIT) == (node is not ONE)
+        stages.append(polls.look(node, later_s=SETTLE_TIME_S).turns[1].stage)
+        assert (polls.round.advice is RestartAdvice.WAIT) == (node is not ONE)
     assert stages == [
         RestartStage.AWAY,
         RestartStage.CATCHING_UP,
@@ -84,103 +84,103 @@ def test_nobody_is_next_until_who_went_is_in_sync_and_leads_again() -> None:
         RestartStage.LEADERS_AWAY,
         RestartStage.DONE,
     ]
-    assert (looks.round.advice, looks.next) == (RestartAdvice.STOP, 2)
+    assert (polls.round.advice, polls.next) == (RestartAdvice.STOP, 2)
 
 
 def test_a_broker_that_is_just_back_is_not_believed_to_be_in_sync() -> None:
-    looks = Looks(ONE, TWO)
-    looks.look(replace(ONE, is_up=False))
-    assert looks.look(ONE).turns[1].stage is RestartStage.CATCHING_UP
-    assert looks.look(ONE, later_s=SETTLE_TIME_S - 1).advice is RestartAdvice.WAIT
-    assert looks.look(ONE).advice is RestartAdvice.STOP
+    polls = Looks(ONE, TWO)
+    polls.look(replace(ONE, is_up=False))
+    assert polls.look(ONE).turns[1].stage is RestartStage.CATCHING_UP
+    assert polls.look(ONE, later_s=SETTLE_TIME_S - 1).advice is RestartAdvice.WAIT
+    assert polls.look(ONE).advice is RestartAdvice.STOP
 
 
 def test_a_restart_between_two_looks_is_noticed() -> None:
-    looks = Looks(ONE, TWO)
+    polls = Looks(ONE, TWO)
     assert (
-        looks.look(replace(ONE, since=looks.now + 30), later_s=60).turns[1].stage is RestartStage.CATCHING_UP
+        polls.look(replace(ONE, since=polls.now + 30), later_s=60).turns[1].stage is RestartStage.CATCHING_UP
     )
 
 
 def test_a_source_that_knows_more_of_the_past_is_no_restart() -> None:
-    looks = Looks(ONE, TWO)
-    assert looks.look(replace(ONE, since=looks.now - 5_000)).turns[1].stage is RestartStage.TO_GO
+    polls = Looks(ONE, TWO)
+    assert polls.look(replace(ONE, since=polls.now - 5_000)).turns[1].stage is RestartStage.TO_GO
 
 
 def test_a_controller_that_leads_no_more_at_its_turn_has_gone_however_soon_it_was_back() -> None:
-    looks = Looks(*VOTERS)
-    looks.restart(VOTERS[0])
-    looks.restart(VOTERS[2])
-    round = looks.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
+    polls = Looks(*VOTERS)
+    polls.restart(VOTERS[0])
+    polls.restart(VOTERS[2])
+    round = polls.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
     assert round.turns[102].stage is RestartStage.CATCHING_UP
 
 
 def test_an_election_before_its_turn_is_no_restart() -> None:
-    looks = Looks(*VOTERS)
-    round = looks.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
+    polls = Looks(*VOTERS)
+    round = polls.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
     assert [turn.node.id for turn in round.in_stages(RestartStage.TO_GO)] == [102, 103, 101]
 
 
 def test_a_broker_that_was_only_silent_has_not_been_restarted() -> None:
-    looks, silent = Looks(ONE, TWO), replace(ONE, is_up=False, is_only_silent=True)
-    assert [looks.look(silent).advice for _ in range(2)] == [RestartAdvice.WAIT] * 2
-    assert looks.look(ONE).turns[1].stage is RestartStage.TO_GO
+    polls, silent = Looks(ONE, TWO), replace(ONE, is_up=False, is_only_silent=True)
+    assert [polls.look(silent).advice for _ in range(2)] == [RestartAdvice.WAIT] * 2
+    assert polls.look(ONE).turns[1].stage is RestartStage.TO_GO
     for node in (silent, replace(ONE, is_up=False), silent):
-        looks.look(node)
-    assert looks.look(ONE).turns[1].stage is RestartStage.CATCHING_UP, "the cluster missed it in between"
+        polls.look(node)
+    assert polls.look(ONE).turns[1].stage is RestartStage.CATCHING_UP, "the cluster missed it in between"
 
 
 def test_a_broker_that_goes_after_the_end_begins_another_round() -> None:
-    looks = Looks(ONE, TWO)
-    looks.restart(ONE)
-    assert looks.restart(TWO).advice is RestartAdvice.DONE
-    looks.look(replace(ONE, is_up=False, is_only_silent=True))
-    assert looks.look(ONE).advice is RestartAdvice.DONE
-    assert (looks.restart(ONE).advice, looks.next) == (RestartAdvice.STOP, 2)
-    assert looks.restart(TWO).advice is RestartAdvice.DONE
+    polls = Looks(ONE, TWO)
+    polls.restart(ONE)
+    assert polls.restart(TWO).advice is RestartAdvice.DONE
+    polls.look(replace(ONE, is_up=False, is_only_silent=True))
+    assert polls.look(ONE).advice is RestartAdvice.DONE
+    assert (polls.restart(ONE).advice, polls.next) == (RestartAdvice.STOP, 2)
+    assert polls.restart(TWO).advice is RestartAdvice.DONE
 
 
 def test_what_a_restart_hid_is_not_new_afterwards() -> None:
-    looks = Looks(ONE, TWO, wrong=["disk-full:1"])
-    looks.restart(ONE)
-    assert looks.look(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
+    polls = Looks(ONE, TWO, wrong=["disk-full:1"])
+    polls.restart(ONE)
+    assert polls.look(wrong=["disk-full:1"]).advice is RestartAdvice.STOP
 
 
 def test_who_is_away_at_first_is_waited_for() -> None:
-    looks = Looks(ONE, replace(TWO, is_up=False), THREE)
-    assert looks.round.advice is RestartAdvice.WAIT
-    assert looks.restart(TWO).turns[2].stage is RestartStage.DONE
-    assert looks.next == 1
+    polls = Looks(ONE, replace(TWO, is_up=False), THREE)
+    assert polls.round.advice is RestartAdvice.WAIT
+    assert polls.restart(TWO).turns[2].stage is RestartStage.DONE
+    assert polls.next == 1
 
 
 def test_one_that_leaves_again_holds_the_others_up() -> None:
-    looks = Looks(ONE, TWO)
-    looks.restart(ONE)
-    assert looks.next == 2
-    assert looks.look(replace(ONE, is_up=False)).advice is RestartAdvice.WAIT
+    polls = Looks(ONE, TWO)
+    polls.restart(ONE)
+    assert polls.next == 2
+    assert polls.look(replace(ONE, is_up=False)).advice is RestartAdvice.WAIT
 
 
 def test_a_new_trouble_ends_all_advice_until_it_is_gone() -> None:
-    looks = Looks(ONE, TWO, wrong=["group-stuck:reports"])
-    assert looks.round.advice is RestartAdvice.STOP, "it was there before"
+    polls = Looks(ONE, TWO, wrong=["group-stuck:reports"])
+    assert polls.round.advice is RestartAdvice.STOP, "it was there before"
     both = ["group-stuck:reports", "disk-full:2"]
-    assert looks.look(wrong=both).advice is RestartAdvice.TROUBLE
-    assert looks.round.troubles == {"disk-full:2"}
-    assert looks.look(wrong=both[:1]).advice is RestartAdvice.STOP
-    assert looks.look().advice is RestartAdvice.STOP
-    assert looks.look(wrong=both[:1]).advice is RestartAdvice.TROUBLE, "it was well in between"
+    assert polls.look(wrong=both).advice is RestartAdvice.TROUBLE
+    assert polls.round.troubles == {"disk-full:2"}
+    assert polls.look(wrong=both[:1]).advice is RestartAdvice.STOP
+    assert polls.look().advice is RestartAdvice.STOP
+    assert polls.look(wrong=both[:1]).advice is RestartAdvice.TROUBLE, "it was well in between"
 
 
 def test_one_that_may_not_go_yet_lets_others_go_first() -> None:
-    looks = Looks(replace(ONE, may_stop=False), TWO)
-    assert looks.next == 2
-    looks.restart(TWO)
-    assert (looks.round.advice, looks.next) == (RestartAdvice.NOT_YET, 1)
+    polls = Looks(replace(ONE, may_stop=False), TWO)
+    assert polls.next == 2
+    polls.restart(TWO)
+    assert (polls.round.advice, polls.next) == (RestartAdvice.NOT_YET, 1)
 
 
 def test_the_active_controller_does_not_go_before_one_that_must_wait() -> None:
-    looks = Looks(replace(VOTERS[0], may_stop=False), VOTERS[1])
-    assert (looks.round.advice, looks.next) == (RestartAdvice.NOT_YET, 101)
+    polls = Looks(replace(VOTERS[0], may_stop=False), VOTERS[1])
+    assert (polls.round.advice, polls.next) == (RestartAdvice.NOT_YET, 101)
 
 
 def test_without_a_verdict_nobody_is_sent() -> None:
@@ -189,40 +189,40 @@ def test_without_a_verdict_nobody_is_sent() -> None:
 
 
 def test_who_is_left_out_is_not_waited_for_and_can_come_back() -> None:
-    looks = Looks(replace(ONE, is_up=False), TWO)
-    looks.round = looks.round.toggle_excluded(1, looks.now)
-    assert looks.look().advice is RestartAdvice.STOP
-    looks.restart(TWO)
-    assert looks.round.advice is RestartAdvice.DONE
-    looks.round = looks.round.toggle_excluded(1, looks.now)
-    assert looks.look().turns[1].stage is RestartStage.AWAY
+    polls = Looks(replace(ONE, is_up=False), TWO)
+    polls.round = polls.round.toggle_excluded(1, polls.now)
+    assert polls.look().advice is RestartAdvice.STOP
+    polls.restart(TWO)
+    assert polls.round.advice is RestartAdvice.DONE
+    polls.round = polls.round.toggle_excluded(1, polls.now)
+    assert polls.look().turns[1].stage is RestartStage.AWAY
 
 
 @pytest.mark.parametrize(("behind", "left_s"), [(28, None), (14, 10.0), (7, 10 / 3)])
 def test_the_time_until_all_is_in_sync_follows_from_the_pace(behind: int, left_s: float | None) -> None:
-    looks = Looks(ONE, TWO)
-    looks.look(replace(ONE, is_up=False))
-    looks.look(replace(ONE, behind=28))
-    looks.look(replace(ONE, behind=behind), later_s=10)
-    assert looks.round.turns[1].remaining_s(looks.now) == (None if left_s is None else pytest.approx(left_s))
+    polls = Looks(ONE, TWO)
+    polls.look(replace(ONE, is_up=False))
+    polls.look(replace(ONE, behind=28))
+    polls.look(replace(ONE, behind=behind), later_s=10)
+    assert polls.round.turns[1].remaining_s(polls.now) == (None if left_s is None else pytest.approx(left_s))
 
 
 @pytest.mark.parametrize(("asked_about", "first"), [(3, 3), (102, 1), (None, 1)])
 def test_who_was_asked_about_goes_first_unless_it_is_the_active_controller(
     asked_about: int | None, first: int
 ) -> None:
-    looks = Looks(*VOTERS, ONE, TWO, THREE)
-    looks.round = replace(looks.round, asked_about=asked_about)
-    looks.look()
-    assert looks.next == first
+    polls = Looks(*VOTERS, ONE, TWO, THREE)
+    polls.round = replace(polls.round, asked_about=asked_about)
+    polls.look()
+    assert polls.next == first
 
 
 def test_nodes_wait_for_any_other_one_but_not_for_those_that_go_with_them() -> None:
-    looks = Looks(ONE, TWO, THREE)
-    assert not looks.round.should_hold({1, 3})
-    away = looks.look(replace(ONE, is_up=False))
+    polls = Looks(ONE, TWO, THREE)
+    assert not polls.round.should_hold({1, 3})
+    away = polls.look(replace(ONE, is_up=False))
     assert (away.should_hold({3}), away.should_hold({2, 3}), away.should_hold({1, 3})) == (True, True, False)
-    assert looks.look(ONE).should_hold({1, 3})
+    assert polls.look(ONE).should_hold({1, 3})
 
 
 def test_the_active_controller_waits_while_those_before_it_may_not_go() -> None:

@@ -44,8 +44,8 @@ def blocks(judgement: StopAssessment, node: int = 1) -> list[tuple[ReasonKind, t
 async def test_all_are_asked_twice() -> None:
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
     assert (await check(brokers).check()).may_stop
-    asked = [node for node, key in brokers.asked if key == ApiKey.METADATA]
-    assert sorted(filter(None, asked)) == [1, 1, 2, 2, 3, 3]
+    queried = [node for node, key in brokers.asked if key == ApiKey.METADATA]
+    assert sorted(filter(None, queried)) == [1, 1, 2, 2, 3, 3]
 
 
 @pytest.mark.parametrize("doubting", [1, 2, 3])

@@ -43,9 +43,9 @@ def test_a_sandbox_that_is_there_gets_one_and_keeps_it(
     monkeypatch.setattr(cluster, "find_java", no_java)
     spec = SandboxSpec(SandboxMode.ZOOKEEPER, tmp_path, 1, 1)
     save_state(tmp_path, state_of(spec))
-    for asked in (replace(spec, connect_workers=1), spec):
+    for requested in (replace(spec, connect_workers=1), spec):
         with pytest.raises(SandboxError, match="no Java"):
-            Sandbox(asked).up()
+            Sandbox(requested).up()
         state = load_state(tmp_path)
         assert state is not None
         assert [node.name for node in state.nodes] == ["broker-1", "zookeeper-1", "connect-1"]

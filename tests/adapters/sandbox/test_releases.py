@@ -75,15 +75,15 @@ def test_a_version_without_what_security_needs_is_refused(
 
 
 def test_nodes_before_3_9_name_every_controller() -> None:
-    told = {}
+    by_version = {}
     for version in ("3.6", "3.9"):
         state = new_state(spec(SandboxMode.KRAFT, version), range(20_000, 20_003))
         text = server_properties(FOLDER, state, state.nodes[0])
-        told[version] = [line for line in text.splitlines() if line.startswith("controller.quorum.")]
-    assert "controller.quorum.voters=101@127.0.0.1:20001,102@127.0.0.1:20002" in told["3.6"]
-    assert "controller.quorum.bootstrap.servers=127.0.0.1:20001,127.0.0.1:20002" in told["3.9"]
-    assert not [line for line in told["3.6"] if "bootstrap.servers" in line]
-    assert not [line for line in told["3.9"] if "voters" in line]
+        by_version[version] = [line for line in text.splitlines() if line.startswith("controller.quorum.")]
+    assert "controller.quorum.voters=101@127.0.0.1:20001,102@127.0.0.1:20002" in by_version["3.6"]
+    assert "controller.quorum.bootstrap.servers=127.0.0.1:20001,127.0.0.1:20002" in by_version["3.9"]
+    assert not [line for line in by_version["3.6"] if "bootstrap.servers" in line]
+    assert not [line for line in by_version["3.9"] if "voters" in line]
 
 
 def test_only_versions_that_know_the_migration_begin_one() -> None:

@@ -18,6 +18,6 @@ def test_the_systems_authorities_count_unless_others_were_named(
     plain: dict[str, str] = {}
     jars.use_system_ca_bundle(plain)
     assert plain == {"REQUESTS_CA_BUNDLE": str(bundle)}
-    told = {"REQUESTS_CA_BUNDLE": "mine.pem"}
-    jars.use_system_ca_bundle(told)
-    assert told == {"REQUESTS_CA_BUNDLE": "mine.pem"}
+    environ = {"REQUESTS_CA_BUNDLE": "mine.pem"}
+    jars.use_system_ca_bundle(environ)
+    assert environ == {"REQUESTS_CA_BUNDLE": "mine.pem"}

@@ -141,8 +141,8 @@ class LivingRegistry:
                 elif found:
                     try:
                         return 200, answer(*found.groups(), query, sent)
-                    except Told as told:
-                        return told.status, {"error_code": told.code, "message": told.message}
+                    except Told as rejection:
+                        return rejection.status, {"error_code": rejection.code, "message": rejection.message}
         return status, {"error_code": status, "message": message}
 
     def _routes(self) -> Iterator[tuple[str, str, Callable[..., object]]]:

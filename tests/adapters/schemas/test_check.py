@@ -170,10 +170,10 @@ def test_other_kinds_say_what_the_registry_says_or_what_differs() -> None:
         stub.answers[path] = BARE
         assert asked(stub, new).reason == "Order.id changed from string = 1 to int64 = 1"
         assert stub.sent[:1] == [{"schema": new, "schemaType": "PROTOBUF", "references": uses}]
-        said = (
+        message = (
             """{errorType:"FIELD_SCALAR_KIND_CHANGED", description:"The kind of a field at '#/1' differs."}"""
         )
-        stub.answers[path] = {**BARE, "messages": [said]}
+        stub.answers[path] = {**BARE, "messages": [message]}
         assert asked(stub, new).reason == "The kind of a field at '#/1' differs"
         stub.answers[path] = BARE
         assert asked(stub, old).reason == "the registry gave no reason, and no field has changed"

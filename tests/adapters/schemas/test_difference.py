@@ -51,8 +51,8 @@ def test_avro() -> None:
     assert changes("AVRO", old, old) == []
     card, iban = ({**item, "name": name} for name in ("Card", "Iban"))  # type: ignore[misc]
     paid = record({"name": "paid_by", "type": ["null", {**sized, "name": "Card"}, iban]})
-    told = ["+ paid_by(Card).size: long, default 1"]
-    assert changes("AVRO", record({"name": "paid_by", "type": ["null", card, iban]}), paid) == told
+    expected = ["+ paid_by(Card).size: long, default 1"]
+    assert changes("AVRO", record({"name": "paid_by", "type": ["null", card, iban]}), paid) == expected
     assert changes("AVRO", '"string"', '"bytes"') == ["~ (whole): string → bytes"]
 
 

@@ -124,13 +124,13 @@ def test_replicas_that_come_back_before_their_broker_wait_for_it() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(A)
     scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
-    told = len(scripted.told)
+    event_count = len(scripted.told)
     scripted.wait(40)
     scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
-    assert len(scripted.told) == told
+    assert len(scripted.told) == event_count
     scripted.tell(scripted.brokers(1, 2, 3))
-    assert scripted.lines()[told] == "broker-joined 2"
-    assert all(line.endswith("← broker-joined 2") for line in scripted.lines()[told + 1 :])
+    assert scripted.lines()[event_count] == "broker-joined 2"
+    assert all(line.endswith("← broker-joined 2") for line in scripted.lines()[event_count + 1 :])
 
 
 def test_leaders_given_back_minutes_later_belong_to_the_return() -> None:
@@ -175,7 +175,7 @@ def test_a_controlled_shutdown_and_a_restart_are_one_story() -> None:
     scripted.load(A, brokers=())
     scripted.tell(scripted.brokers(up(1, 10), up(2, 11), up(3, 12)))
     down, fenced = (up(2, 11, state) for state in (BrokerState.SHUTTING_DOWN, BrokerState.FENCED))
-    told = len(scripted.told)
+    event_count = len(scripted.told)
     scripted.tell(scripted.brokers(up(1, 10), down, up(3, 12)), scripted.topics(without(A, 2)))
     scripted.wait(1)
     scripted.tell(scripted.brokers(up(1, 10), fenced, up(3, 12)))
@@ -185,7 +185,7 @@ def test_a_controlled_shutdown_and_a_restart_are_one_story() -> None:
     scripted.tell(scripted.brokers(up(1, 10), up(2, 44), up(3, 12)))
     scripted.wait(0.5)
     scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
-    lines = scripted.lines()[told:]
+    lines = scripted.lines()[event_count:]
     assert lines[0] == "broker-shutting-down 2"
     assert "broker-fenced 2 ← broker-shutting-down 2" in lines
     assert "broker-restarted 2" in [line.split(" ←")[0] for line in lines]

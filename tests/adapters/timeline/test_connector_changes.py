@@ -80,8 +80,8 @@ def test_another_cluster_that_answers_later_has_not_just_failed() -> None:
 def test_many_that_fail_together_are_one_story_until_the_last_is_well() -> None:
     names = [f"c{number}" for number in range(12)]
     scripted = Watched(*(sink(name, "RUNNING") for name in names))
-    (told,) = scripted.see(*(sink(name, "FAILED") for name in names))
-    assert told.startswith("12 connectors failed: c0, c1, c2, ")
+    (event,) = scripted.see(*(sink(name, "FAILED") for name in names))
+    assert event.startswith("12 connectors failed: c0, c1, c2, ")
     scripted.see(*(sink(name, "FAILED" if name == "c3" else "RUNNING") for name in names))
     assert scripted.stories[0].is_open
     scripted.see(*(sink(name, "RUNNING") for name in names if name != "c3"))

@@ -161,8 +161,8 @@ def test_the_alert_fires_at_once_and_resolves_by_itself() -> None:
 
     def news_after(seconds: float) -> list[tuple[str, bool]]:
         cluster.wait(seconds)
-        picture = ClusterState(cluster.reducer.snapshot, problems=problems(cluster, watch))
-        alerts = book.update(problem_sightings(picture, lambda _: {}), lambda *_: True, cluster.now)
+        state = ClusterState(cluster.reducer.snapshot, problems=problems(cluster, watch))
+        alerts = book.update(problem_sightings(state, lambda _: {}), lambda *_: True, cluster.now)
         return [(alert.key, alert.ends_at is None) for alert in alerts]
 
     for before, after, epoch in ((2, 3, 6), (3, 1, 8)):

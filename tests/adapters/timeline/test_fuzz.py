@@ -44,8 +44,8 @@ def test_every_change_is_told_once_with_what_it_was_and_is(source: SourceName, s
         scripted.tell(*random.sample([*events, brokers], 2))
         scripted.wait(random.choice([0.0, 0.1, 1.0, 7.0]))
     scripted.wait(10)
-    told = [entry for entry in scripted.told if entry.topic is not None]
-    assert Counter(map(row, told)) == expected
+    entries = [entry for entry in scripted.told if entry.topic is not None]
+    assert Counter(map(row, entries)) == expected
     _check_order(scripted)
 
 

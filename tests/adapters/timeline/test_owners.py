@@ -54,7 +54,7 @@ def test_what_two_sources_see_is_told_once() -> None:
 def test_when_a_source_is_lost_and_comes_back_nothing_is_told_twice_or_wrongly() -> None:
     scripted = both()
     scripted.tell(scripted.topics(without(A, 2), source=ZK), scripted.brokers(1, 3, source=ZK))
-    told = len(scripted.told)
+    event_count = len(scripted.told)
     # Polling lags: it has not seen that yet when it becomes the owner.
     scripted.tell(lost(scripted, "ZooKeeper does not answer"))
     scripted.wait(0.5)
@@ -66,7 +66,7 @@ def test_when_a_source_is_lost_and_comes_back_nothing_is_told_twice_or_wrongly()
     scripted.tell(scripted.topics(without(A, 2), without(B, 2), source=ZK))
     scripted.tell(lost(scripted, None))
     scripted.wait(5)
-    assert [line.split(" ←")[0] for line in scripted.lines()[told:]] == [
+    assert [line.split(" ←")[0] for line in scripted.lines()[event_count:]] == [
         "source-stale",
         "leader-moved b-1 2 → 1",
         "isr-shrank b-0 (1, 2, 3) → (1, 3)",
@@ -101,12 +101,12 @@ def test_epochs_of_brokers_are_compared_within_one_source_only() -> None:
     scripted = ScriptedCluster(LOG)
     scripted.load(A, brokers=())
     scripted.tell(scripted.brokers(up(1, 70), up(2, 71), source=LOG))
-    told = len(scripted.told)
+    event_count = len(scripted.told)
     scripted.tell(scripted.brokers(1, 2, source=POLL), lost(scripted, "unreachable", LOG))
     scripted.tell(scripted.brokers(1, 2, source=POLL))
     scripted.tell(scripted.brokers(up(1, 70), up(2, 99), source=LOG), lost(scripted, None, LOG))
     scripted.wait(3)
-    assert scripted.lines()[told:] == ["source-stale", "source-resumed"]
+    assert scripted.lines()[event_count:] == ["source-stale", "source-resumed"]
 
 
 def test_configuration_is_told_by_the_source_that_owns_it() -> None:

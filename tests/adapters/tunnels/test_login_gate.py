@@ -94,14 +94,14 @@ def test_ssh_is_not_let_in_again_and_again(
         for broker in range(3):
             with pytest.raises(TunnelError, match="cannot open an SSH connection to bastion"):
                 route.open(Address(f"b{broker}", 9092), 5)
-    asked = (tmp_path / "ssh.log").read_text().count("asked")
-    assert asked == expected
+    prompt_count = (tmp_path / "ssh.log").read_text().count("asked")
+    assert prompt_count == expected
     route.retry_now()
     with pytest.raises(TunnelError):
         route.open(BROKER, 5)
-    assert (tmp_path / "ssh.log").read_text().count("asked") == asked + 1
+    assert (tmp_path / "ssh.log").read_text().count("asked") == prompt_count + 1
     route.log_in()
-    assert (tmp_path / "ssh.log").read_text().count("asked") == asked + 2
+    assert (tmp_path / "ssh.log").read_text().count("asked") == prompt_count + 2
 
 
 class Locked(BaseHTTPRequestHandler):

@@ -115,11 +115,11 @@ async def test_who_cannot_reach_whom(via: str) -> None:
     "host", ["-oProxyCommand=id", "a b", "a;id", "$(id)", "a\r\nX: y", "fe80::1%a b", "", "a" * 300]
 )
 async def test_a_broker_cannot_say_what_is_run(host: str, via: str, tmp_path: Path) -> None:
-    told = tmp_path / "told"
-    command = f"touch {told} {{host}} {{port}}"
+    marker = tmp_path / "told"
+    command = f"touch {marker} {{host}} {{port}}"
     for way in (command, via):
         assert "is not a valid host name" in (await refusal(way, Address(host, 9092))).reason
-    assert not told.exists()
+    assert not marker.exists()
 
 
 @pytest.mark.parametrize("proxy", [Socks, HttpConnect])

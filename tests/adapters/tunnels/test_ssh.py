@@ -92,12 +92,12 @@ async def test_two_clusters_with_a_host_of_their_own_each(server: Sshd, tmp_path
 
 async def test_a_broker_that_closes_is_noticed_at_once(server: Sshd) -> None:
     """Also while an answer is awaited."""
-    is_asked = asyncio.Event()
-    stub, there = Stub(answers={METADATA: lambda asked: is_asked.set()}), connector(server)
+    request_seen = asyncio.Event()
+    stub, there = Stub(answers={METADATA: lambda request: request_seen.set()}), connector(server)
     async with running(stub):
         connection = await there.open(Address(NAMES[0], stub.address.port), timeout_s=20)
         waiting = asyncio.create_task(connection.exchange(REQUEST))
-        await is_asked.wait()
+        await request_seen.wait()
         stub.cut()
         with pytest.raises(ConnectionLostError, match="closed before the response"):
             await waiting
@@ -134,8 +134,10 @@ async def test_a_hop_that_is_dead_is_told_once(server: Sshd) -> None:
     for _ in range(3):
         with pytest.raises(AllAddressesFailedError) as caught:
             await pool.bootstrap_link(Lane.READ, timeout_s=20).versions()
-        told = "cannot connect to any address: cannot open an SSH connection to 127.0.0.1: Connection refused"
-        assert str(caught.value) == told
+        message = (
+            "cannot connect to any address: cannot open an SSH connection to 127.0.0.1: Connection refused"
+        )
+        assert str(caught.value) == message
     await pool.close()
 
 
@@ -145,8 +147,8 @@ async def test_what_the_far_end_cannot_reach(server: Sshd) -> None:
     assert reason.startswith("127.0.0.1 cannot reach nowhere.invalid:9092: ")
     assert "not known" in reason
     assert (await refusal(there, Address(NAMES[0], 1))).endswith("Connection refused")
-    told = rf"127\.0\.0\.1 cannot reach {NAMES[0]}:1: Connection refused"
-    with pytest.raises(TunnelError, match=told):  # a schema registry, for example
+    message = rf"127\.0\.0\.1 cannot reach {NAMES[0]}:1: Connection refused"
+    with pytest.raises(TunnelError, match=message):  # a schema registry, for example
         await asyncio.to_thread(create_opener(parse_via(server.via)).open, f"http://{NAMES[0]}:1/", None, 20)
 
 
@@ -211,11 +213,11 @@ async def test_a_dead_jump_host(server: Sshd, tmp_path: Path) -> None:
     with (tmp_path / "ssh_config").open("a") as config:
         config.write(f"Host beyond\nHostName 127.0.0.1\nProxyJump {dead}\n")
     there = ConnectionOpener(Security(via=parse_via("ssh:beyond")))
-    told = (
+    message = (
         f"cannot open an SSH connection to beyond: connect to host 127.0.0.1 port {dead.partition(':')[2]}: "
         "Connection refused"
     )
-    assert await refusal(there, Address(NAMES[0], 9092)) == told
+    assert await refusal(there, Address(NAMES[0], 9092)) == message
 
 
 async def test_who_is_not_let_in(server: Sshd, tmp_path: Path) -> None:

@@ -108,10 +108,10 @@ async def until(fact: Callable[[], object]) -> None:
 
 
 @asynccontextmanager
-async def watching(target: ConnectionConfig, told: list[Alert]) -> AsyncIterator[ClusterWatcher]:
+async def watching(target: ConnectionConfig, alerts: list[Alert]) -> AsyncIterator[ClusterWatcher]:
     """Without its own beat."""
     watcher = ClusterWatcher(
-        WatchConfig("prod", lambda: target, (), lambda _: {}, lambda _: None, told.append)
+        WatchConfig("prod", lambda: target, (), lambda _: {}, lambda _: None, alerts.append)
     )
     looking = asyncio.create_task(watcher.sight.run())
     try:
@@ -127,20 +127,20 @@ async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blin
 ) -> None:
     monkeypatch.setattr(supervisor, "RELOAD_INTERVAL_S", 0.05)
     monkeypatch.setattr("ktui.adapters.watching.auth_failures.LOGIN_BACKOFFS_S", (3_600.0, 3_600.0))
-    cluster, file, told = Cluster("right", brokers=3), tmp_path / "client.properties", list[Alert]()
+    cluster, file, alerts = Cluster("right", brokers=3), tmp_path / "client.properties", list[Alert]()
     await asyncio.to_thread(file.write_text, PLAIN)
     async with running(*cluster.nodes):
         target = ConnectionConfig(tuple(node.address for node in cluster.nodes), command_config=str(file))
         for start in range(4):
-            async with watching(target, told) as watcher:
+            async with watching(target, alerts) as watcher:
                 await until(lambda: watcher.sight.is_waiting and watcher.sight.access_error)
                 for seconds in (0, 10):
                     watcher.tick(time.time() + 20 * start + seconds)
         assert len(cluster.refused) == 1
-        assert [(alert.key, alert.severity) for alert in told] == [("watcher-blind", "red")]
-        assert "ktui will retry authentication later" in told[0].annotations["description"]
+        assert [(alert.key, alert.severity) for alert in alerts] == [("watcher-blind", "red")]
+        assert "ktui will retry authentication later" in alerts[0].annotations["description"]
         assert [one.state for one in read_health_history("prod").stretches] == [HealthState.BLIND]
-        async with watching(target, told) as watcher:
+        async with watching(target, alerts) as watcher:
             watcher.sight.retry_now()
             await until(lambda: len(cluster.refused) == 2 and watcher.sight.is_waiting)
             await asyncio.to_thread(file.write_text, PLAIN.replace("s3cret", "another"))

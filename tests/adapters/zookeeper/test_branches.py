@@ -120,8 +120,8 @@ async def test_what_changed_while_there_was_no_connection_is_told_afterwards(set
     settled.tree.put("/feature", {"status": 1, "features": {"a.version": {"max_version_level": 2}}})
     settled.session.become(SessionState.CONNECTED)
     await settled.until(lambda: len(settled.of(ConfigsChanged)) == 2 and settled.of(FeaturesChanged))
-    told = {event.resource_name: event.changes for event in settled.of(ConfigsChanged)}
-    assert told == {"orders": {"retention.ms": "7"}, "ann": {"SCRAM-SHA-256": None}}
+    changes = {event.resource_name: event.changes for event in settled.of(ConfigsChanged)}
+    assert changes == {"orders": {"retention.ms": "7"}, "ann": {"SCRAM-SHA-256": None}}
     (features,) = settled.of(FeaturesChanged)
     assert features.levels == {"a.version": 2, "b.version": 0}
 

@@ -52,19 +52,19 @@ def leaders(watched: Watched) -> Collection[int]:
 
 
 async def test_one_watch_on_each_tree_and_no_question_while_nothing_changes(big: Watched) -> None:
-    asked = big.session.asked
-    assert {asked[f"tree {path}"] for path in TREES} == {1}
-    before = asked.total()
+    request_counts = big.session.asked
+    assert {request_counts[f"tree {path}"] for path in TREES} == {1}
+    before = request_counts.total()
     await asyncio.sleep(0.3)
-    assert asked.total() == before
+    assert request_counts.total() == before
 
 
 async def test_one_change_is_one_question_and_one_event(big: Watched) -> None:
-    asked, told = big.session.asked["many"], len(big.events)
+    request_count, event_count = big.session.asked["many"], len(big.events)
     big.tree.state("t007", 3, 2, [2, 3], epoch=1)
-    await big.until(lambda: len(big.events) > told)
-    assert big.session.asked["many"] == asked + 1
-    (event,) = big.events[told:]
+    await big.until(lambda: len(big.events) > event_count)
+    assert big.session.asked["many"] == request_count + 1
+    (event,) = big.events[event_count:]
     assert isinstance(event, TopicsReplaced)
     assert [topic.name for topic in event.topics] == ["t007"]
     assert event.stamp.position == big.tree.zxid
@@ -72,7 +72,7 @@ async def test_one_change_is_one_question_and_one_event(big: Watched) -> None:
 
 
 async def test_a_storm_is_read_in_bulk_and_nothing_is_lost_or_told_twice(big: Watched) -> None:
-    asked, told = big.session.asked["many"], len(big.events)
+    request_count, event_count = big.session.asked["many"], len(big.events)
     big.session.most_open = 0
     for row in range(ROWS):
         for number in range(TOPICS):
@@ -80,19 +80,21 @@ async def test_a_storm_is_read_in_bulk_and_nothing_is_lost_or_told_twice(big: Wa
         await asyncio.sleep(0)
     await big.until(lambda: set(leaders(big)) == {2})
     await settled(big)
-    assert big.session.asked["many"] - asked < 20
+    assert big.session.asked["many"] - request_count < 20
     assert big.session.most_open <= MAX_IN_FLIGHT + SMALL_PARTS
-    changed = [topic for event in big.of(TopicsReplaced)[-len(big.events) + told :] for topic in event.topics]
+    changed = [
+        topic for event in big.of(TopicsReplaced)[-len(big.events) + event_count :] for topic in event.topics
+    ]
     assert len(changed) == len({(topic.name, topic.table) for topic in changed})
     assert all(row.version == 1 for topic in big.topics.values() for row in partitions(topic.table))
 
 
 async def test_topics_of_one_answer_are_told_in_the_order_in_which_they_were_written(big: Watched) -> None:
-    told = len(big.events)
+    event_count = len(big.events)
     for name in ("t050", "t001", "t099"):
         big.tree.state(name, 0, 3, [3], epoch=1)
     await big.until(lambda: big.rows("t099")[0].leader == 3)
-    events = [event for event in big.events[told:] if isinstance(event, TopicsReplaced)]
+    events = [event for event in big.events[event_count:] if isinstance(event, TopicsReplaced)]
     assert [topic.name for event in events for topic in event.topics] == ["t050", "t001", "t099"]
     positions = [event.stamp.position for event in events]
     assert positions == sorted(positions, key=lambda position: position or 0)
@@ -106,10 +108,10 @@ async def test_created_grown_and_deleted_topics(big: Watched) -> None:
     await big.until(lambda: [row.leader for row in big.rows("fresh")] == [1, 2, NOT_LOADED])
     big.tree.state("fresh", 2, 3, [3])
     await big.until(lambda: [row.leader for row in big.rows("fresh")] == [1, 2, 3])
-    asked = big.session.asked["/brokers/topics"]
+    request_count = big.session.asked["/brokers/topics"]
     big.tree.delete("/brokers/topics/fresh")
     await big.until(lambda: "fresh" not in big.topics)
-    assert big.session.asked["/brokers/topics"] == asked
+    assert big.session.asked["/brokers/topics"] == request_count
 
 
 async def test_a_topic_made_anew_within_a_moment_is_the_new_one(big: Watched) -> None:

@@ -32,8 +32,8 @@ NEVER = 1e9
 
 def controllers(watched: Watched) -> list[tuple[int, int | None, str | None] | None]:
     """Id, epoch and endpoint of all that were told."""
-    told = [event.controller for event in watched.of(ControllerChanged)]
-    return [named and (named.id, named.epoch, named.endpoint) for named in told]
+    reported = [event.controller for event in watched.of(ControllerChanged)]
+    return [named and (named.id, named.epoch, named.endpoint) for named in reported]
 
 
 async def test_everything_is_told_once(watched: Watched) -> None:
@@ -177,10 +177,10 @@ async def test_brokers_leave_join_and_register_again(watched: Watched) -> None:
 
 
 async def test_a_broker_that_bounced_unseen_is_noticed_by_its_new_epoch(watched: Watched) -> None:
-    told = len(watched.of(BrokersChanged))
+    event_count = len(watched.of(BrokersChanged))
     node = watched.tree.nodes["/brokers/ids/2"]
     watched.tree.nodes["/brokers/ids/2"] = node._replace(czxid=node.czxid + 1_000)
-    await watched.until(lambda: len(watched.of(BrokersChanged)) > told)
+    await watched.until(lambda: len(watched.of(BrokersChanged)) > event_count)
 
 
 async def test_an_unreadable_broker_stays_as_it_was(watched: Watched) -> None:
@@ -230,10 +230,10 @@ async def test_a_kraft_controller_means_migrating(watched: Watched) -> None:
 
 
 async def test_an_advancing_migration_means_migrating(watched: Watched) -> None:
-    asked = watched.session.asked["/migration"]
+    request_count = watched.session.asked["/migration"]
     watched.tree.put("/migration", {"kraft_metadata_offset": 5, "kraft_controller_id": 3000})
     async with asyncio.timeout(PATIENCE_S):
-        while watched.session.asked["/migration"] < asked + 2:  # noqa: ASYNC110 - a counter of the double
+        while watched.session.asked["/migration"] < request_count + 2:  # noqa: ASYNC110 - a counter of the double
             await asyncio.sleep(0.005)
     assert watched.of(ClusterIdentified)[-1].mode is Mode.ZOOKEEPER
     watched.tree.put("/migration", {"kraft_metadata_offset": 6, "kraft_controller_id": 3000})
@@ -268,9 +268,9 @@ async def test_after_a_lost_session_everything_is_read_again_and_the_gap_is_told
     assert "orders" not in watched.topics
     assert watched.rows("other")[0].leader == 2
     assert watched.faults == {}
-    told = len(watched.events)
+    event_count = len(watched.events)
     watched.tree.put("/brokers/topics/third", {"partitions": {}})
-    await watched.until(lambda: len(watched.events) > told)
+    await watched.until(lambda: len(watched.events) > event_count)
     assert "third" in watched.topics
 
 
@@ -284,8 +284,8 @@ async def test_what_is_stale_until_it_is_read_again_says_why(
     for state in (SessionState.SUSPENDED, *states, SessionState.CONNECTED):
         watched.session.become(state)
     await watched.until(lambda: not watched.faults)
-    told = [event.reason for event in watched.of(SourceState)]
-    assert f"{words}; the cluster metadata is stale until it has been reloaded" in told
+    reasons = [event.reason for event in watched.of(SourceState)]
+    assert f"{words}; the cluster metadata is stale until it has been reloaded" in reasons
 
 
 async def test_watches_are_set_again_after_a_break_however_short(watched: Watched) -> None:
@@ -337,10 +337,10 @@ async def test_topics_on_screen_are_read_in_the_pauses_of_a_long_round(
     await watched.until(lambda: watched.is_complete)
     whole_round = watched.session.asked["many"]
     await watched.rounds(3)
-    asked = watched.session.asked["many"]
+    request_count = watched.session.asked["many"]
     tree.state("t39", 7, 2, [2], epoch=1)
     await watched.until(lambda: watched.rows("t39")[7].leader == 2)
-    assert watched.session.asked["many"] - asked < whole_round / 2
+    assert watched.session.asked["many"] - request_count < whole_round / 2
 
 
 async def test_refresh_reads_everything_now(watched: Watched) -> None:

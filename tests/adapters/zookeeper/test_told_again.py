@@ -11,21 +11,21 @@ from tests.support.patience import PATIENCE_S
 
 
 async def test_everything_is_told_once_more_when_something_was_lost(tree: Tree) -> None:
-    told: list[ClusterEvent] = []
+    events: list[ClusterEvent] = []
     source = ZooKeeperSource(ENSEMBLE, open_session=tree.open_session)
     source.pace(0.02)
 
     async def told_of_all() -> None:
         async with asyncio.timeout(PATIENCE_S):
             while not {"orders", "__consumer_offsets"} <= {  # noqa: ASYNC110 - the source goes on beside it
-                state.name for event in told if isinstance(event, TopicsReplaced) for state in event.topics
+                state.name for event in events if isinstance(event, TopicsReplaced) for state in event.topics
             }:
                 await asyncio.sleep(0.01)
 
-    task = asyncio.create_task(supervise(source, told.extend, pause_s=0.01))
+    task = asyncio.create_task(supervise(source, events.extend, pause_s=0.01))
     try:
         await told_of_all()
-        told.clear()
+        events.clear()
         source.report_all()
         await told_of_all()
     finally:

@@ -34,8 +34,8 @@ def main() -> None:
         sys.stderr.write(f"{time.monotonic() - began:6.0f} s  {text}\n")
         sys.stderr.flush()
 
-    tools, told = found(say)
-    figures = Figures(given.json, told, keeps_others=bool(given.only))
+    tools, versions = found(say)
+    figures = Figures(given.json, versions, keeps_others=bool(given.only))
     failed = []
     for name in given.only or PLACES:
         say(f"starting a cluster: {name}")

@@ -53,9 +53,9 @@ def _costs(process: psutil.Process, port: int, truth: Lags) -> dict[str, Value] 
     before, began, waited_ms = sum(process.cpu_times()[:2]), time.monotonic(), []
     for number in range(1, SCRAPES + 1):
         time.sleep(max(0.0, began + number * SCRAPE_S - time.monotonic()))
-        asked = time.monotonic()
+        started = time.monotonic()
         page = fetch(port, "/metrics")
-        waited_ms.append(1000 * (time.monotonic() - asked))
+        waited_ms.append(1000 * (time.monotonic() - started))
         if lags(page) != truth:
             return None
     share = 100 * (sum(process.cpu_times()[:2]) - before) / (time.monotonic() - began)

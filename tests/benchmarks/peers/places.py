@@ -82,10 +82,10 @@ def small(mode: SandboxMode) -> Iterator[Place]:
             servers = sandbox.bootstrap_servers
             names = [f"topic-{number:03}" for number in range(TOPICS)]
             admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
-            asked = admin.create_topics(
+            futures = admin.create_topics(
                 [NewTopic(name, ROWS, 3) for name in names], request_timeout=CREATED_WITHIN_S
             )
-            for made in asked.values():
+            for made in futures.values():
                 made.result()
             place = Place(
                 f"{TOPICS} topics, {_KIND[mode]}",

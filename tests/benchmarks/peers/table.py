@@ -18,11 +18,11 @@ def lines(document: Mapping[str, Any]) -> Iterator[str]:
     yield from _told_first(document)
     for name, place in sorted(document["places"].items(), key=lambda item: item[1]["partitions"]):
         rows = place["rows"]
-        tools = [tool for tool in COLUMNS if any(tool in told for told in rows.values())]
+        tools = [tool for tool in COLUMNS if any(tool in values for values in rows.values())]
         cells = [["", *tools]]
         for key, row in ROWS.items():
-            if told := rows.get(key):
-                cells.append([_heading(row), *(_cell(told, tool, row) for tool in tools)])
+            if values := rows.get(key):
+                cells.append([_heading(row), *(_cell(values, tool, row) for tool in tools)])
         widths = [max(len(line[column]) for line in cells) for column in range(len(tools) + 1)]
         yield from ("", f"### {name}", "")
         for number, line in enumerate(cells):
@@ -40,28 +40,31 @@ def _told_first(document: Mapping[str, Any]) -> Iterator[str]:
     speed = f"{slower:.2g} times slower" if slower > 1 else f"{1 / slower:.2g} times faster"
     yield f"Measured on {document['made']} with {machine['cores']} cores ({machine['system']}), each"
     yield f"{speed} than the reference core, on Python {machine['python']}. Versions:"
-    yield ", ".join(f"{name} {told}" for name, told in tools.items() if not told.startswith(MISSING)) + "."
-    yield from (f"{name} was {told}." for name, told in tools.items() if told.startswith(MISSING))
+    yield (
+        ", ".join(f"{name} {version}" for name, version in tools.items() if not version.startswith(MISSING))
+        + "."
+    )
+    yield from (f"{name} was {version}." for name, version in tools.items() if version.startswith(MISSING))
 
 
 def _heading(row: Row) -> str:
     return f"{row.name}, {row.unit}" if row.unit else row.name
 
 
-def _cell(told: Mapping[str, Value], name: str, row: Row) -> str:
-    value = told.get(name)
+def _cell(values: Mapping[str, Value], name: str, row: Row) -> str:
+    value = values.get(name)
     if value is None:
         return ""
     if isinstance(value, str):
         return value
     text = written(value)
-    return f"**{text}**" if name == best(told, row) else text
+    return f"**{text}**" if name == best(values, row) else text
 
 
-def best(told: Mapping[str, Value], row: Row) -> str | None:
+def best(values: Mapping[str, Value], row: Row) -> str | None:
     """Who is first among two or more tools; what is only received is not a tool."""
-    numbers = {name: value for name, value in told.items() if not isinstance(value, str) and name != LEAST}
-    if len(told.keys() - {LEAST}) < 2 or not numbers:
+    numbers = {name: value for name, value in values.items() if not isinstance(value, str) and name != LEAST}
+    if len(values.keys() - {LEAST}) < 2 or not numbers:
         return None
     choose = max if row.is_better_when_higher else min
     return choose(numbers, key=lambda name: numbers[name])

@@ -49,15 +49,15 @@ class Tool:
 def found(say: Callable[[str], None]) -> tuple[dict[str, Tool], dict[str, str]]:
     """What can be measured by name; and of each its version, or why it cannot."""
     tools = {"ktui": Tool("ktui", __version__, (sys.executable, "-m", "ktui"))}
-    told = {"ktui": __version__}
+    versions = {"ktui": __version__}
     for name, find in _OTHERS.items():
         try:
             tools[name] = find(say)
-            told[name] = tools[name].version
+            versions[name] = tools[name].version
         except Missing as missing:
-            told[name] = f"not measured: {missing}"
-            say(f"{name} is {told[name]}")
-    return tools, told
+            versions[name] = f"not measured: {missing}"
+            say(f"{name} is {versions[name]}")
+    return tools, versions
 
 
 def _kaskade(say: Callable[[str], None]) -> Tool:
@@ -83,8 +83,8 @@ def _kafui(say: Callable[[str], None]) -> Tool:
 
 def _version_of(program: str) -> str:
     """`kafui 0.1.33 (commit …)`; `dev` where it was built by hand."""
-    said = subprocess.run([program, "version"], capture_output=True, text=True, check=False).stdout.split()
-    version = said[1] if len(said) > 1 else "of an unknown version"
+    output = subprocess.run([program, "version"], capture_output=True, text=True, check=False).stdout.split()
+    version = output[1] if len(output) > 1 else "of an unknown version"
     return "built from source" if version == "dev" else version
 
 
@@ -92,9 +92,9 @@ def _kcat(_: Callable[[str], None]) -> Tool:
     program = shutil.which("kcat") or shutil.which("kafkacat")
     if program is None:
         raise Missing("it is not on PATH; Debian, Homebrew and others have a package of this name")
-    said = subprocess.run([program, "-V"], capture_output=True, text=True, check=False).stdout
+    output = subprocess.run([program, "-V"], capture_output=True, text=True, check=False).stdout
     version = next(
-        (word for line in said.splitlines() if "Version" in line for word in line.split()[1:2]), "?"
+        (word for line in output.splitlines() if "Version" in line for word in line.split()[1:2]), "?"
     )
     return Tool("kcat", version, (program,))
 
@@ -102,8 +102,8 @@ def _kcat(_: Callable[[str], None]) -> Tool:
 def _kafka_exporter(_: Callable[[str], None]) -> Tool:
     if (program := shutil.which("kafka_exporter")) is None:
         raise Missing("it is not on PATH")
-    said = subprocess.run([program, "--version"], capture_output=True, text=True, check=False)
-    version = re.search(r"version (\d\S*)", said.stdout + said.stderr)
+    output = subprocess.run([program, "--version"], capture_output=True, text=True, check=False)
+    version = re.search(r"version (\d\S*)", output.stdout + output.stderr)
     return Tool("kafka_exporter", version[1] if version else "built from source", (program,))
 
 

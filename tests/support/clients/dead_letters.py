@@ -20,20 +20,20 @@ def _trace(exception: str, message: str) -> bytes:
 
 
 def connect_headers(topic: str, partition: int, offset: int, exception: str, message: str) -> Headers:
-    told = {
+    fields = {
         "topic": topic, "partition": partition, "offset": offset, "connector.name": "to-s3", "task.id": 0,
         "stage": "VALUE_CONVERTER", "class.name": "org.apache.kafka.connect.json.JsonConverter",
         "exception.class.name": exception, "exception.message": message,
         "exception.stacktrace": _trace(exception, message).decode(),
     }  # fmt: skip
-    return [(f"__connect.errors.{name}", str(value).encode()) for name, value in told.items()]
+    return [(f"__connect.errors.{name}", str(value).encode()) for name, value in fields.items()]
 
 
 def spring_headers(
     topic: str, partition: int, offset: int, exception: str, message: str, prefix: str = "kafka_dlt-"
 ) -> Headers:
     """Partition, offset and timestamp are big-endian integers."""
-    told = {
+    fields = {
         "exception-fqcn": b"org.springframework.kafka.listener.ListenerExecutionFailedException",
         "exception-cause-fqcn": exception.encode(),
         "exception-message": message.encode(),
@@ -45,25 +45,25 @@ def spring_headers(
         "original-timestamp-type": b"CreateTime",
     }
     return [
-        *((prefix + name, value) for name, value in told.items()),
+        *((prefix + name, value) for name, value in fields.items()),
         ("kafka_dlt-original-consumer-group", b"billing"),
     ]
 
 
 def quarkus_headers(topic: str, partition: int, offset: int, exception: str, message: str) -> Headers:
-    told = {
+    fields = {
         "exception-class-name": exception, "reason": message, "cause-class-name": "java.sql.SQLException",
         "cause": "no rows", "topic": topic, "partition": partition, "offset": offset,
     }  # fmt: skip
-    return [(f"dead-letter-{name}", str(value).encode()) for name, value in told.items()]
+    return [(f"dead-letter-{name}", str(value).encode()) for name, value in fields.items()]
 
 
 def streams_headers(topic: str, partition: int, offset: int, exception: str, message: str) -> Headers:
-    told = {
+    fields = {
         "exception": exception, "message": message, "stacktrace": _trace(exception, message).decode(),
         "topic": topic, "partition": partition, "offset": offset,
     }  # fmt: skip
-    return [(f"__streams.errors.{name}", str(value).encode()) for name, value in told.items()]
+    return [(f"__streams.errors.{name}", str(value).encode()) for name, value in fields.items()]
 
 
 class Written(NamedTuple):

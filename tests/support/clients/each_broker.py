@@ -15,7 +15,7 @@ ANSWER_S = 5.0
 def leaders_told(address: str, topic: str) -> Sequence[int] | None:
     """The leader of each partition (-1: none); empty: no such topic; None: no answer. Asked as Kafka 2.4 can be."""
     named = request.MetadataRequestTopic(name=TopicName(topic))
-    asked = request.MetadataRequest(
+    received = request.MetadataRequest(
         topics=(named,),
         allow_auto_topic_creation=False,
         include_cluster_authorized_operations=False,
@@ -24,18 +24,18 @@ def leaders_told(address: str, topic: str) -> Sequence[int] | None:
     try:
         connection = ControllerSocket(int(address.rpartition(":")[2]), timeout_s=ANSWER_S)
         try:
-            (told,) = connection.exchange(asked, response.MetadataResponse).topics
+            (described,) = connection.exchange(received, response.MetadataResponse).topics
         finally:
             connection.close()
     except OSError:
         return None
-    return [partition.leader_id for partition in told.partitions]
+    return [partition.leader_id for partition in described.partitions]
 
 
 def all_lead(addresses: Iterable[str], topic: str, partitions: int) -> bool:
     """Whether every broker that answers knows so many partitions, each with a leader."""
-    told = [leaders for address in addresses if (leaders := leaders_told(address, topic)) is not None]
-    return bool(told) and all(len(leaders) == partitions and min(leaders) >= 0 for leaders in told)
+    reported = [leaders for address in addresses if (leaders := leaders_told(address, topic)) is not None]
+    return bool(reported) and all(len(leaders) == partitions and min(leaders) >= 0 for leaders in reported)
 
 
 def none_tells(addresses: Iterable[str], topic: str) -> bool:

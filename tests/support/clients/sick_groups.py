@@ -129,12 +129,12 @@ class SickGroups:
         """None: nobody tells now, as when the topic of the offsets has just been made."""
         with_offsets = Consumer({"bootstrap.servers": self.servers, "group.id": name, "log_level": 0})
         try:
-            (told,) = with_offsets.committed([TopicPartition(name, partition)], SERVER_PATIENCE_S)
+            (reported,) = with_offsets.committed([TopicPartition(name, partition)], SERVER_PATIENCE_S)
         except KafkaException:
             return None
         finally:
             with_offsets.close()
-        return int(told.offset)
+        return int(reported.offset)
 
     # The causes
 

@@ -147,7 +147,7 @@ def _api_versions(server: Foreign, request: Any) -> dict[str, Any]:
 
 
 def _metadata(server: Foreign, request: Any) -> dict[str, Any]:
-    asked = None if request.topics is None else {topic.name for topic in request.topics}
+    requested = None if request.topics is None else {topic.name for topic in request.topics}
     partitions = [
         {
             "partition_index": index,
@@ -167,13 +167,13 @@ def _metadata(server: Foreign, request: Any) -> dict[str, Any]:
     failed = [
         {**topic, "name": name, "error_code": code, "partitions": []}
         for name, code in server.topic_errors.items()
-        if name in (asked or ())
+        if name in (requested or ())
     ]
     return {
         "brokers": server._all_brokers(),
         "cluster_id": server.cluster_id,
         "controller_id": 2,
-        "topics": [topic, *failed] if asked is None or TOPIC in asked else failed,
+        "topics": [topic, *failed] if requested is None or TOPIC in requested else failed,
         "cluster_authorized_operations": -(2**31),
     }
 

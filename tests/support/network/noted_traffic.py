@@ -59,8 +59,8 @@ class Conversation:
 
     def _kept(self) -> list[tuple[bytes, NotedAnswer]]:
         """The greeting, and the questions with a large answer."""
-        told = list(zip(self.questions, self.answers, strict=False))
-        return [*told[:1], *(each for each in told[1:] if each[1].size >= LARGE)]
+        exchanges = list(zip(self.questions, self.answers, strict=False))
+        return [*exchanges[:1], *(each for each in exchanges[1:] if each[1].size >= LARGE)]
 
     def check(self) -> None:
         """Ask one after the other; ConnectionError when something else comes than what was noted."""

@@ -55,17 +55,19 @@ def test_every_command_that_talks_to_a_cluster_is_named() -> None:
         if name not in WITHOUT_CLUSTER
         for below in (_shown(command) if isinstance(command, click.Group) else [""])
     }
-    told = [*(use.shell for use in READ_ACCESS), *(use.commands for use in documented_changes())]
-    named = {" ".join(word for word in shell.split() if word[:1] != "-") for each in told for shell in each}
+    documented = [*(use.shell for use in READ_ACCESS), *(use.commands for use in documented_changes())]
+    named = {
+        " ".join(word for word in shell.split() if word[:1] != "-") for each in documented for shell in each
+    }
     assert named == words
 
 
 @pytest.mark.parametrize("name", OPERATIONS_BY_NAME)
 def test_a_change_needs_no_more_than_the_manual_says(name: str) -> None:
-    told = {grant.text for use in OPERATIONS_BY_NAME[name].documented_changes for grant in use.rights}
+    documented = {grant.text for use in OPERATIONS_BY_NAME[name].documented_changes for grant in use.rights}
     for need in OPERATIONS_BY_NAME[name].required_permissions(EXAMPLES[name].change):
         enough = [f"{right.operation} on {right.kind.resource_type}" for right in need.any_of]
-        assert ", or ".join(enough) in told
+        assert ", or ".join(enough) in documented
 
 
 def test_every_right_that_the_code_names_is_in_it() -> None:

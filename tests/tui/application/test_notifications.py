@@ -23,8 +23,8 @@ async def test_a_refusal_stays_until_it_was_read() -> None:
 
 async def test_the_newest_refusal_takes_the_place_of_the_one_before() -> None:
     async with console(small()) as ui:
-        for sentence in ("The first.", "The second.", "The second."):
-            ui.app.refuse(sentence)
+        for message in ("The first.", "The second.", "The second."):
+            ui.app.refuse(message)
             await ui.settle()
         assert [standing.message for standing in ui.app._notifications] == ["The second."]
 

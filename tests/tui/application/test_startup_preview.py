@@ -68,12 +68,12 @@ def test_other_screens_begin_with_the_header_only(drawn: list[str]) -> None:
 
 
 def test_it_waits_for_brokers_and_is_drawn_once(drawn: list[str]) -> None:
-    picture = StartupPreview(HeaderContext("local"), (80, 24), has_topics=True, has_colours=True)
-    picture.take(ClusterState())
-    picture.take(ClusterState(replace(small(), brokers_loaded=False)))
+    preview = StartupPreview(HeaderContext("local"), (80, 24), has_topics=True, has_colours=True)
+    preview.take(ClusterState())
+    preview.take(ClusterState(replace(small(), brokers_loaded=False)))
     assert drawn == []
-    picture.take(ClusterState(small()))
-    picture.take(ClusterState(without_broker_2(small())))
+    preview.take(ClusterState(small()))
+    preview.take(ClusterState(without_broker_2(small())))
     assert len(drawn) == 1
 
 

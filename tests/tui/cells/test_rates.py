@@ -92,13 +92,13 @@ def test_topics_by_rate_leave_the_unknown_to_the_end() -> None:
 
 def test_brokers_by_rate_and_with_their_own_counters() -> None:
     counters = {1: BrokerRates(0.0, 2_048.0, 4_096.0, {}, {}, 0.97)}
-    look = RateRenderer(busy(exact=counters), 8)
-    rows = brokers.rows(small(), UTC, NOW, ("rate", False), look=look)
+    renderer = RateRenderer(busy(exact=counters), 8)
+    rows = brokers.rows(small(), UTC, NOW, ("rate", False), look=renderer)
     assert [row.key for row in rows] == [1, 2, 3]
     columns = brokers.columns(8, has_counters=True)
     shown = dict(zip([spec.key for spec in columns], map(plain, rows[0].cells), strict=True))
     assert (shown["rate"], shown["bytes-out"], shown["idle"]) == ("  6.2k     ████", "4.1k", "97%")
-    assert brokers.sorted_ids(small(), ("rate", True), look) == [3, 2, 1]
+    assert brokers.sorted_ids(small(), ("rate", True), renderer) == [3, 2, 1]
     assert LOG_DIRECTORIES == "log dirs"
 
 

@@ -87,12 +87,12 @@ async def test_the_status_has_a_reason_for_each_thing_that_is_missing(how: int |
 async def test_what_is_asked_for_by_name_is_refused_by_name(how: int | None) -> None:
     with refusing(how) as server:
         async with open_cluster(target(server)) as cluster:
-            asked = {
+            requests = {
                 "DescribeAcls": fetch_acls(cluster.pool),
                 "DescribeUserScramCredentials": fetch_users(cluster.pool),
                 "DescribeClientQuotas": fetch_quotas(cluster.pool),
             }
-            for request, answer in asked.items():
+            for request, answer in requests.items():
                 with pytest.raises(AdapterError) as caught:
                     await answer
                 right = "DescribeConfigs on Cluster" if "Quotas" in request else "Describe on Cluster"
@@ -133,10 +133,10 @@ async def test_disks_that_refuse_after_the_topics_were_told_count_as_well(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     ask, counted = LogDirsPoller.poll, asyncio.Event()
-    look = HiddenTopics.check
+    original_check = HiddenTopics.check
 
-    async def look_first(self, *told):
-        await look(self, *told)
+    async def look_first(self, *args):
+        await original_check(self, *args)
         counted.set()
 
     async def ask_later(self):
@@ -171,18 +171,18 @@ def shell(address: Address, *words: str) -> subprocess.CompletedProcess[str]:
 
 def test_commands_say_it_in_one_line_and_exit_1() -> None:
     with refusing(INVALID_REQUEST) as server:
-        told = shell(server.address, "acl", "list")
+        result = shell(server.address, "acl", "list")
         status = shell(server.address, "status", "--json")
-    assert (told.returncode, told.stdout) == (1, "")
-    assert told.stderr.startswith("ktui: the server does not support DescribeAcls (INVALID_REQUEST)")
-    assert len(told.stderr.splitlines()) == 1
+    assert (result.returncode, result.stdout) == (1, "")
+    assert result.stderr.startswith("ktui: the server does not support DescribeAcls (INVALID_REQUEST)")
+    assert len(result.stderr.splitlines()) == 1
     document: dict[str, Any] = json.loads(status.stdout)
     assert (status.returncode, status.stderr, document["counts"]["partitions"]) == (0, "", 2)
 
 
 @pytest.mark.thorough
 def test_the_console_says_it_in_its_place() -> None:
-    sentences = {
+    messages = {
         "9": "The quorum state is unknown: the server does not support DescribeQuorum",
         ":acls": "ACLs could not be read: the server does not support DescribeAcls",
         ":users": "SCRAM users could not be read: the server does not support DescribeUserScramCredentials",
@@ -195,12 +195,12 @@ def test_the_console_says_it_in_its_place() -> None:
     ):
         terminal.wait_for("3/3 brokers", 60)
         terminal.wait_for("OK so far (unknown: controller)", 30)
-        for where, sentence in sentences.items():
+        for where, message in messages.items():
             if where.startswith(":"):
                 terminal.press(":")
                 terminal.type(where[1:])
                 terminal.press("enter")
             else:
                 terminal.press(where)
-            terminal.wait_for(lambda lines, one=sentence: one in " ".join(" ".join(lines).split()), 30)
+            terminal.wait_for(lambda lines, one=message: one in " ".join(" ".join(lines).split()), 30)
         assert not terminal.shows("NO CONTROLLER")

@@ -66,5 +66,5 @@ def test_an_outcome_is_told_when_the_disk_is_full(
 ) -> None:
     with standard_output(monkeypatch, os.open(FULL, os.O_WRONLY)):
         print_change_result("Created orders.")
-    said = capfd.readouterr().err
-    assert said.startswith("ktui: Created orders.\nktui: note: cannot write to standard output: No space")
+    err = capfd.readouterr().err
+    assert err.startswith("ktui: Created orders.\nktui: note: cannot write to standard output: No space")

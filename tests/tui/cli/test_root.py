@@ -220,13 +220,13 @@ def test_no_more_is_changed_than_the_topic_that_was_named(command: list[str]) ->
 
 
 def test_an_option_before_a_command_counts_more_than_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked: list[object] = []
-    monkeypatch.setattr(schemas, "_create_registry", lambda typed, _: asked.append(typed) or sys.exit())
+    calls: list[object] = []
+    monkeypatch.setattr(schemas, "_create_registry", lambda typed, _: calls.append(typed) or sys.exit())
     monkeypatch.setenv("KTUI_SCHEMA_REGISTRY", "http://other")
     for arguments in (["--schema-registry", "http://r", "schema", "list"], ["schema", "list"]):
         with pytest.raises(SystemExit):
             command_line().main(arguments, standalone_mode=False)
-    assert asked == ["http://r", "http://other"]
+    assert calls == ["http://r", "http://other"]
 
 
 def test_an_option_before_a_command_that_has_it(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -143,7 +143,7 @@ async def test_the_page_answers_and_the_console_behind_it_offers_no_change(serve
     page = await asyncio.to_thread(answer_of, f"http://{address}/")
     assert "data-session-websocket-url" in page
     assert "--bootstrap-server" not in page
-    drawn, told = b"", ""
+    drawn, url = b"", ""
     async with (
         aiohttp.ClientSession() as session,
         session.ws_connect(f"http://{address}/ws/groups/reports?width=100&height=30") as page_socket,
@@ -151,10 +151,10 @@ async def test_the_page_answers_and_the_console_behind_it_offers_no_change(serve
         async with asyncio.timeout(PROCESS_PATIENCE_S):
             async for message in page_socket:
                 drawn += message.data if message.type is aiohttp.WSMsgType.BINARY else b""
-                told = message.json()[1]["url"] if message.type is aiohttp.WSMsgType.TEXT else told
-                if b"read-only" in drawn and b"NOT CONNECTED" in drawn and "NOT CONNECTED" in told:
+                url = message.json()[1]["url"] if message.type is aiohttp.WSMsgType.TEXT else url
+                if b"read-only" in drawn and b"NOT CONNECTED" in drawn and "NOT CONNECTED" in url:
                     break
-        tab = json.loads(told.removeprefix("ktui:"))
+        tab = json.loads(url.removeprefix("ktui:"))
         assert (tab["title"][:12], tab["tone"], tab["path"]) == ("▲ 127.0.0.1:", "bad", "/groups/reports")
         assert b"reports" in drawn
         assert b"\x1b[38;2;" in drawn
@@ -247,8 +247,8 @@ async def test_the_page_has_a_title_and_an_icon_and_asks_no_other_host(page: Tes
     text = await answer.text()
     assert "<title>ktui</title>" in text
     assert '<link\n      rel="icon"\n      href="data:image/svg+xml,' in text
-    asked = set(re.findall(r"(?:src|href|url)\W+(https?://[^/\"]+)", text))
-    assert asked == {"http://kafka.example:8000"}
+    origins = set(re.findall(r"(?:src|href|url)\W+(https?://[^/\"]+)", text))
+    assert origins == {"http://kafka.example:8000"}
     rules = answer.headers["Content-Security-Policy"]
     assert rules.startswith(
         "default-src 'self' 'unsafe-inline' data:; connect-src 'self' ws://kafka.example:8000 "
@@ -335,8 +335,8 @@ async def test_the_terminal_of_a_visitor_is_bounded(
     monkeypatch.setattr(AppService, "set_terminal_size", note)
     async with page.ws_connect("/ws?width=100000&height=x") as console, asyncio.timeout(PROCESS_PATIENCE_S):
         assert await sizes.get() == (1000, 24)
-        for asked, given in (((1e9, 0), (80, 1)), ((120, 100_000), (120, 300))):
-            await console.send_json(["resize", {"width": asked[0], "height": asked[1]}])
+        for requested, given in (((1e9, 0), (80, 1)), ((120, 100_000), (120, 300))):
+            await console.send_json(["resize", {"width": requested[0], "height": requested[1]}])
             assert await sizes.get() == given
 
 

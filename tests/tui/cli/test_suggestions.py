@@ -109,17 +109,17 @@ async def test_names_are_fetched_only_for_a_missing_name(
     meant: str | None,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    asked: list[str] = []
+    requested: list[str] = []
 
     async def existing(_: object, placeholder: str) -> list[str]:
-        asked.append(placeholder)
+        requested.append(placeholder)
         return ["orders", "billing"]
 
     monkeypatch.setattr(missing_names, "_fetch_existing_names", existing)
     with parse(line.split()) as context:
         context.meta[TARGET] = object()
         question = await missing_names.suggestion_for(RequestError(code, code.name, f"Cannot find {named}."))
-    assert asked == fetched
+    assert requested == fetched
     assert question == (f"Did you mean '{meant}'?" if meant else "")
 
 

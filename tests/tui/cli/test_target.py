@@ -57,31 +57,31 @@ def target(*arguments: str, **environment: str) -> ConnectionConfig:
 
 
 def test_a_profile_gives_addresses_and_what_is_allowed(config: Path) -> None:
-    told = target("-p", "prod")
-    assert told.bootstrap_servers == (Address("prod", 9092),)
-    assert (told.zookeeper, told.name, told.environment) == ("zk:2181", "prod", "production")
-    assert told.command_config == str(config.parent / "prod.properties")
-    assert told.protected_topics == ("a*",)
-    assert (told.is_read_only, told.allows_writes) == (False, False)
+    resolved = target("-p", "prod")
+    assert resolved.bootstrap_servers == (Address("prod", 9092),)
+    assert (resolved.zookeeper, resolved.name, resolved.environment) == ("zk:2181", "prod", "production")
+    assert resolved.command_config == str(config.parent / "prod.properties")
+    assert resolved.protected_topics == ("a*",)
+    assert (resolved.is_read_only, resolved.allows_writes) == (False, False)
 
 
 def test_addresses_that_were_typed_take_the_place_of_all_of_the_profile() -> None:
-    told = target("-p", "prod", "-b", "other:1")
-    assert told.bootstrap_servers == (Address("other", 1),)
-    assert told.zookeeper is None
-    assert told.environment == "production"
+    resolved = target("-p", "prod", "-b", "other:1")
+    assert resolved.bootstrap_servers == (Address("other", 1),)
+    assert resolved.zookeeper is None
+    assert resolved.environment == "production"
 
 
 def test_a_profile_that_was_typed_counts_more_than_the_environment() -> None:
-    told = target("-p", "prod", KTUI_BOOTSTRAP_SERVER="elsewhere:1", KTUI_ZOOKEEPER="elsewhere:2")
-    assert told.bootstrap_servers == (Address("prod", 9092),)
-    assert told.zookeeper == "zk:2181"
+    resolved = target("-p", "prod", KTUI_BOOTSTRAP_SERVER="elsewhere:1", KTUI_ZOOKEEPER="elsewhere:2")
+    assert resolved.bootstrap_servers == (Address("prod", 9092),)
+    assert resolved.zookeeper == "zk:2181"
 
 
 def test_of_two_in_the_environment_the_address_counts_more() -> None:
-    told = target(KTUI_PROFILE="prod", KTUI_BOOTSTRAP_SERVER="elsewhere:1")
-    assert told.bootstrap_servers == (Address("elsewhere", 1),)
-    assert told.name == "prod"
+    resolved = target(KTUI_PROFILE="prod", KTUI_BOOTSTRAP_SERVER="elsewhere:1")
+    assert resolved.bootstrap_servers == (Address("elsewhere", 1),)
+    assert resolved.name == "prod"
 
 
 def test_encryption_comes_from_the_profile_unless_a_file_was_typed() -> None:
@@ -110,18 +110,18 @@ def test_an_id_is_the_same_with_the_line_end_of_its_file() -> None:
 
 def test_what_leads_to_a_cluster_that_is_not_reached_directly() -> None:
     """What was typed counts more than the profile, and never shows a password."""
-    told = target("-p", "far")
-    assert told.via is not None
-    assert told.via.label == "socks5://***@gate:1080"
-    assert told.typed_words == ()
-    assert told.places == {
+    resolved = target("-p", "far")
+    assert resolved.via is not None
+    assert resolved.via.label == "socks5://***@gate:1080"
+    assert resolved.typed_words == ()
+    assert resolved.places == {
         "b1": ("127.0.0.1", None), "b2:9092": ("localhost", 19092), "[::2]:9092": ("::1", 3),
     }  # fmt: skip
-    assert told.security_for_brokers().via is told.via
+    assert resolved.security_for_brokers().via is resolved.via
     typed = target("-p", "far", "--via", "nc -x http://ann:h@hunter2@p {host} {port}")
     assert typed.typed_words == ("--via", "nc -x http://***@p {host} {port}")
     assert typed.places == {}
-    assert "hunter2" not in f"{told} {typed}"
+    assert "hunter2" not in f"{resolved} {typed}"
     line = format_ktui_command(["topic", "list"], typed)
     assert line == "ktui topic list --profile far --via 'nc -x http://***@p {host} {port}'"
     of_environment = target("-b", "a:1", KTUI_VIA="http://gate")

@@ -31,14 +31,14 @@ TOLD = ThroughputMeasurement(
 
 @pytest.fixture
 def seconds(monkeypatch: pytest.MonkeyPatch) -> list[float]:
-    asked: list[float] = []
+    durations: list[float] = []
 
     async def measure(pool: Any, snapshot: ClusterSnapshot, seconds: float) -> ThroughputMeasurement:
-        asked.append(seconds)
+        durations.append(seconds)
         return TOLD
 
     monkeypatch.setattr("ktui.adapters.rates.sampling.measure.measure_rates", measure)
-    return asked
+    return durations
 
 
 async def test_as_json(stage: Stage, seconds: list[float], capsys: pytest.CaptureFixture[str]) -> None:
@@ -54,13 +54,13 @@ async def test_as_json(stage: Stage, seconds: list[float], capsys: pytest.Captur
 
 async def test_for_people(stage: Stage, seconds: list[float], capsys: pytest.CaptureFixture[str]) -> None:
     await list_topics(stage.target, TopicListOptions(rates_s=1.0, exclude_internal=True))
-    told = capsys.readouterr()
-    assert [line.split() for line in told.out.splitlines()] == [
+    captured = capsys.readouterr()
+    assert [line.split() for line in captured.out.splitlines()] == [
         ["TOPIC", "PARTITIONS", "RF", "MIN", "ISR", "SIZE", "MSG/S", "BYTES/S", "HEALTH"],
         ["orders", "2", "3", "2", "4.9Ki", "402", "2.0k", "est.", "ok"],
         ["short", "4", "3", "2", "?", "?", "?", "1", "offline"],
     ]
-    assert "did not answer in 10 s" in told.err
+    assert "did not answer in 10 s" in captured.err
 
 
 @pytest.mark.parametrize(

@@ -72,7 +72,7 @@ async def test_who_gives_tokens(tokens: int, tmp_path: Path) -> None:
             words = ("doctor", "-b", at, "-c", str(config), "--via", f"socks5://{proxy.address}")
             done = await asyncio.to_thread(ktui, *words)
             assert set(proxy.asked) == {("login.invalid", tokens), ("b1.invalid", broker.address.port)}
-        assert any(b"the-token" in asked.tail for asked in broker.asked), done.stdout
+        assert any(b"the-token" in request.tail for request in broker.asked), done.stdout
 
 
 def test_doctor_names_the_hop_that_failed() -> None:
@@ -89,9 +89,9 @@ def test_doctor_names_the_hop_that_failed() -> None:
         ):
             done = ktui("doctor", "-b", str(broker), "--via", via)
             assert done.returncode == 2
-            (told,) = [line for line in done.stdout.splitlines() if "failed" in line]
-            assert told.startswith(f"  bootstrap  {broker}: connect failed: ")
-            assert told.endswith(reason)
+            (failure,) = [line for line in done.stdout.splitlines() if "failed" in line]
+            assert failure.startswith(f"  bootstrap  {broker}: connect failed: ")
+            assert failure.endswith(reason)
 
 
 @pytest.mark.thorough

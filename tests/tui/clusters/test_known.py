@@ -175,11 +175,11 @@ def test_the_memory_of_a_watcher_is_read(knowing: Knowing) -> None:
     known = knowing(profile("a", closed_port(), TYPED_PASSWORD))
     memory = WatchStateStore("a")
     os.close(memory.claim())
-    told = day.HealthHistory().with_observation(
+    history = day.HealthHistory().with_observation(
         time.time(), day.HealthState.RED, "broker-missing:1", "broker 1 is missing"
     )
-    memory.write(day.FILE, told.document())
-    assert becomes(known, "a", lambda glance: glance.health is ClusterHealth.RED).watcher == told
+    memory.write(day.FILE, history.document())
+    assert becomes(known, "a", lambda glance: glance.health is ClusterHealth.RED).watcher == history
 
 
 async def test_a_login_that_was_never_accepted_is_tried_again_only_on_request(

@@ -30,38 +30,40 @@ LOGIN: Final = {"user": "ops", "password": 'hun"ter2', "mechanism": "PLAIN"}
 
 
 def test_an_address_is_enough() -> None:
-    told = build_entered_cluster({"address": "a:1, b:2", "name": "mine"}, DetectedSecurity(BROKERS))
-    assert (told.target.bootstrap_servers, told.target.name) == (BROKERS, "mine")
-    assert told.settings == {"bootstrap_servers": ["a:1", "b:2"]}
+    result = build_entered_cluster({"address": "a:1, b:2", "name": "mine"}, DetectedSecurity(BROKERS))
+    assert (result.target.bootstrap_servers, result.target.name) == (BROKERS, "mine")
+    assert result.settings == {"bootstrap_servers": ["a:1", "b:2"]}
 
 
 def test_where_zookeeper_was_named_it_is_asked_for_the_brokers_again() -> None:
-    told = build_entered_cluster({"address": "z:3/kafka"}, DetectedSecurity(BROKERS, zookeeper="z:3/kafka"))
-    assert (told.target.bootstrap_servers, told.target.zookeeper) == ((), "z:3/kafka")
-    assert told.settings == {"zookeeper": "z:3/kafka"}
+    result = build_entered_cluster({"address": "z:3/kafka"}, DetectedSecurity(BROKERS, zookeeper="z:3/kafka"))
+    assert (result.target.bootstrap_servers, result.target.zookeeper) == ((), "z:3/kafka")
+    assert result.settings == {"zookeeper": "z:3/kafka"}
 
 
 def test_a_password_reaches_the_target_and_never_the_file(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
-    told = build_entered_cluster(
+    result = build_entered_cluster(
         {"address": "a:1", "name": "p", **LOGIN}, DetectedSecurity(BROKERS, mechanisms=("PLAIN",))
     )
-    security = told.target.security
+    security = result.target.security
     assert security is not None
     assert security.protocol is SecurityProtocol.SASL_PLAINTEXT
     assert isinstance(security.login, PasswordLogin)
     assert security.login.password.reveal() == 'hun"ter2'
-    add_profile(file, "p", told.settings)
+    add_profile(file, "p", result.settings)
     assert "hun" not in file.read_text()
     assert '"sasl.password" = { prompt = true }' in file.read_text()
     assert read_config(file).profile("p").bootstrap_servers == BROKERS
 
 
 def test_a_login_that_the_cluster_does_not_want_is_left_out() -> None:
-    told = build_entered_cluster({"address": "a:1", "ca": "/nowhere.pem", **LOGIN}, DetectedSecurity(BROKERS))
-    assert told.settings == {"bootstrap_servers": ["a:1", "b:2"]}
-    assert told.target.security is not None
-    assert told.target.security.login is None
+    result = build_entered_cluster(
+        {"address": "a:1", "ca": "/nowhere.pem", **LOGIN}, DetectedSecurity(BROKERS)
+    )
+    assert result.settings == {"bootstrap_servers": ["a:1", "b:2"]}
+    assert result.target.security is not None
+    assert result.target.security.login is None
 
 
 def test_what_was_saved_can_be_read_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -71,14 +73,14 @@ def test_what_was_saved_can_be_read_again(tmp_path: Path, monkeypatch: pytest.Mo
     for name in ("authority.pem", "client.pem"):
         (here / name).write_text((CERTIFICATES / name).read_text())
     files = {"ca": "authority.pem", "certificate": "client.pem"}
-    told = build_entered_cluster(
+    result = build_entered_cluster(
         {"address": "a:1", "name": "p", **files}, DetectedSecurity(BROKERS, has_tls=True)
     )
-    add_profile(file, "p", told.settings)
+    add_profile(file, "p", result.settings)
     security = read_config(file).profile("p").security()
     assert security is not None
-    assert told.target.security is not None
-    assert security.tls.trusted == told.target.security.tls.trusted == form_tls_settings(files).trusted
+    assert result.target.security is not None
+    assert security.tls.trusted == result.target.security.tls.trusted == form_tls_settings(files).trusted
     assert security.tls.identity is not None
 
 

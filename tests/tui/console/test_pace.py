@@ -24,8 +24,8 @@ async def test_slower_and_faster_again_is_as_often_as_usual() -> None:
     feed = PacingFeed(cluster=make_cluster(target("127.0.0.1:1")))
     console = ConsoleState(feed, ConsoleSettings("x"))
     usual_s = feed.cluster.period_s()
-    told = [console.set_pace(factor) for factor in (2, 2, 2, 0.5, 0.5, 0.5, 0.5)]
-    assert told == [2, 4, 8, 4, 2, 1, 0.5]
+    results = [console.set_pace(factor) for factor in (2, 2, 2, 0.5, 0.5, 0.5, 0.5)]
+    assert results == [2, 4, 8, 4, 2, 1, 0.5]
     assert cast(float, feed.cluster.period_s()) == usual_s / 2
     console.set_pace(2)
     assert (feed.cluster.period_s(), feed.cluster.groups.pace) == (usual_s, 1)

@@ -12,13 +12,13 @@ from ktui.tui.console.state_mailbox import MAX_GAP_S, MIN_GAP_S, StateMailbox, U
 def test_one_wake_for_many_pictures_and_the_newest_wins() -> None:
     woken: list[int] = []
     crossing = StateMailbox(lambda: woken.append(1))
-    pictures = [ClusterState(ClusterSnapshot(cluster_id=str(number))) for number in range(4)]
-    for picture in pictures[:3]:
-        crossing.put(picture)
+    states = [ClusterState(ClusterSnapshot(cluster_id=str(number))) for number in range(4)]
+    for state in states[:3]:
+        crossing.put(state)
     assert woken == [1]
-    assert crossing.take() == (pictures[2], False)
+    assert crossing.take() == (states[2], False)
     assert crossing.take() is None
-    crossing.put(pictures[3])
+    crossing.put(states[3])
     assert woken == [1, 1]
 
 

@@ -55,8 +55,10 @@ def test_what_is_wrong_stands_at_its_field() -> None:
 
 def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stands_first() -> None:
     reset = OPERATIONS_BY_NAME["reset-offsets"]
-    asked = ChangeForm(reset, "", {"group": "g"}, NOW, ClusterSnapshot(), offered={"aim": "skip one record"})
-    to, *lines, _ = asked._specs
+    prompting_form = ChangeForm(
+        reset, "", {"group": "g"}, NOW, ClusterSnapshot(), offered={"aim": "skip one record"}
+    )
+    to, *lines, _ = prompting_form._specs
     assert (to.choices[0], len(to.choices), to.lists_choices) == ("skip one record", 7, True)
     assert {spec.label: spec.when for spec in lines} == {
         label: ("aim", {choice})
@@ -117,10 +119,10 @@ def test_a_secret_is_typed_twice_with_the_blanks_at_its_ends() -> None:
     operation = OPERATIONS_BY_NAME["set-user"]
     texts = {"password": " pass word ", "password again": "pass word"}
     here = {"user": "ann", "mechanisms": ()}
-    asked = ChangeForm(operation, "", here, NOW, ClusterSnapshot())
-    assert asked.faults(texts) == {"password again": "the two entries do not match"}
+    prompting_form = ChangeForm(operation, "", here, NOW, ClusterSnapshot())
+    assert prompting_form.faults(texts) == {"password again": "the two entries do not match"}
     texts["password again"] = " pass word "
-    assert asked.faults(texts) == {}
+    assert prompting_form.faults(texts) == {}
     assert parse_form(operation, texts, NOW, known=here)["password"] == Secret(" pass word ")
 
 

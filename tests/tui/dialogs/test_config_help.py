@@ -41,8 +41,8 @@ def test_the_names_that_begin_so() -> None:
 
 def test_the_brokers_words_end_with_a_sentence() -> None:
     long = "Deletes old segments, e.g. after a week. " * 8 + "It is also"
-    told = truncate_to_sentences(long)
-    assert 250 < len(told) <= 300
-    assert told.endswith("after a week.")
+    truncated = truncate_to_sentences(long)
+    assert 250 < len(truncated) <= 300
+    assert truncated.endswith("after a week.")
     assert truncate_to_sentences("word " * 100).endswith("word …")
     assert truncate_to_sentences("Short. It is also") == "Short. It is also"

@@ -217,10 +217,10 @@ async def test_a_record_stays_what_it_was(stub: StubRegistry) -> None:
 
 
 async def test_a_record_of_another_type_is_refused(stub: StubRegistry) -> None:
-    told = "line 2: the value has type shop.Refund, but the latest schema of new-value encodes shop.Charge; to use"
-    with pytest.raises(ConfigError, match=told):
+    message = "line 2: the value has type shop.Refund, but the latest schema of new-value encodes shop.Charge; to use"
+    with pytest.raises(ConfigError, match=message):
         await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e")
-    with pytest.raises(ConfigError, match=told):
+    with pytest.raises(ConfigError, match=message):
         await copied(
             stub, proto("Charge", "Refund"), proto("Charge", "Refund"), b"\x02\x02\x08\x07", message="Charge"
         )
@@ -255,10 +255,10 @@ async def test_what_may_be_of_several_types_is_refused_where_it_is_written_anew(
 
     payment = avro(event("Payment", [CHARGE, REFUND]))
     assert await copied(stub, payment, payment, b"\x02\x0e") == b"\x02\x0e"
-    told = "line 2: invalid value: cents: ambiguous union value, could be shop.* or shop.*; write "
-    with pytest.raises(ConfigError, match=told):
+    message = "line 2: invalid value: cents: ambiguous union value, could be shop.* or shop.*; write "
+    with pytest.raises(ConfigError, match=message):
         await copied(stub, payment, payment, b"\x02\x0e", doubled)
-    with pytest.raises(ConfigError, match=told):
+    with pytest.raises(ConfigError, match=message):
         await copied(stub, payment, avro(event("Payment", [REFUND, CHARGE])), b"\x02\x0e")
     day = avro(event("Day", ["string", {"type": "int", "logicalType": "date"}]))
     assert await copied(stub, day, day, b"\x02\x0e") == b"\x02\x0e"

@@ -56,6 +56,6 @@ def test_what_is_no_text_is_base64_and_nothing_steers() -> None:
 
 def test_what_is_masked_leaves_by_no_field() -> None:
     rules = (MaskRule("orders", ".id"), MaskRule("orders", part=RecordPart.KEY))
-    told = record_document(record(headers=()), Decoder(masks=Masks(rules)))
-    assert (told["key"], told["value"]) == ("***", '{"id":"***"}')
+    document = record_document(record(headers=()), Decoder(masks=Masks(rules)))
+    assert (document["key"], document["value"]) == ("***", '{"id":"***"}')
     assert record_document(record(), Decoder()) == record_document(record())

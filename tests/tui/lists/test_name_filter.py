@@ -71,8 +71,8 @@ def test_many_names_that_take_a_little_too_long_are_too_much(monkeypatch: pytest
     clock = itertools.count(step=0.005)
     monkeypatch.setattr(name_filter, "perf_counter", lambda: next(clock))
     slow = NameFilter("~orders")
-    looked_at = sum(1 for _ in itertools.takewhile(slow.matches, itertools.repeat("orders", 1_000)))
-    assert 100 < looked_at < 1_000
+    checked = sum(1 for _ in itertools.takewhile(slow.matches, itertools.repeat("orders", 1_000)))
+    assert 100 < checked < 1_000
     assert slow.error is not None
 
 

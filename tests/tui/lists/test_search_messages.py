@@ -83,8 +83,8 @@ def test_a_gap_names_the_part_that_was_searched(start: str, part: str) -> None:
 
 def test_the_console_names_a_topic_that_it_follows_and_could_not_fully_search() -> None:
     damaged = replace(topic("b", 0, is_read_through=False), state=TailState.WAITING)
-    ((said,),) = search_status_lines(search(topic("a", 1), damaged), "^x")
-    assert said.text == "Found in 1 of 2 topics; b not fully searched."
+    ((message,),) = search_status_lines(search(topic("a", 1), damaged), "^x")
+    assert message.text == "Found in 1 of 2 topics; b not fully searched."
 
 
 def test_a_long_search_is_announced_once(

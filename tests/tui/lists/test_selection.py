@@ -66,17 +66,17 @@ def test_some_partitions_by_row_and_back() -> None:
 
 
 def test_chunks_that_cannot_hold_any_are_not_looked_at() -> None:
-    asked: list[str] = []
+    requested: list[str] = []
 
     def pick(one: Topic) -> Iterable[int]:
-        asked.append(one.name)
+        requested.append(one.name)
         return (0,)
 
     def holds_last(chunk: TopicChunk) -> bool:
         return chunk.names[-1] == "topic-000699"
 
     index = run_steps_sync(PartitionSelector(pick, holds_last).select(large(700, 3).topics))
-    assert index.count == len(asked) == 700 - 2 * 256
+    assert index.count == len(requested) == 700 - 2 * 256
 
 
 def test_a_limit_ends_the_search() -> None:

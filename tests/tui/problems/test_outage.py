@@ -24,8 +24,8 @@ def told(snapshot: ClusterSnapshot, width: int = WIDE) -> list[str]:
 
 
 def leaderless(*answers: bool | None) -> ClusterSnapshot:
-    asked = (ControllerProbe(101 + at, f"c:{at}", each, NOW - at) for at, each in enumerate(answers))
-    return kraft([], quorum=None, controller=None, has_no_controller=True, controllers=tuple(asked))
+    probes = (ControllerProbe(101 + at, f"c:{at}", each, NOW - at) for at, each in enumerate(answers))
+    return kraft([], quorum=None, controller=None, has_no_controller=True, controllers=tuple(probes))
 
 
 def test_a_healthy_cluster_has_none() -> None:
@@ -60,8 +60,8 @@ def test_a_lost_majority_in_a_wide_and_in_a_narrow_window() -> None:
     ids=str,
 )  # fmt: skip
 def test_who_is_to_be_started(answers: tuple[bool, ...], headline: str, following: str) -> None:
-    said, *_, last = told(leaderless(*answers))
-    assert said == headline
+    first, *_, last = told(leaderless(*answers))
+    assert first == headline
     assert last.startswith(f"   Next       {following}")
 
 

@@ -76,8 +76,8 @@ def test_nothing_is_ok_when_nothing_was_heard_for_long() -> None:
 
 def test_brokers_that_all_are_gone_are_told_with_their_time() -> None:
     silence = ReadFailure(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
-    told = seen(replace(small(), faults=(silence,)), silence_s=61.0)
-    assert (told.words, told.tone) == ("All 3 brokers unreachable since 13:58:59", Tone.BAD)
+    verdict = seen(replace(small(), faults=(silence,)), silence_s=61.0)
+    assert (verdict.words, verdict.tone) == ("All 3 brokers unreachable since 13:58:59", Tone.BAD)
 
 
 def test_what_a_broker_stops_comes_before_that_it_is_missing() -> None:

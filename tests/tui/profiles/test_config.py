@@ -70,13 +70,17 @@ metrics = { 1 = "http://b1:7071/metrics" }
     )
     assert (config.theme, config.uses_utc, config.keymap) == ("nord", True, {"create": "ctrl+n"})
     assert config.wants_ascii is True
-    told = config.profile("prod-eu")
-    assert told.bootstrap_servers == (Address("b1", 9092), Address("b2", 9093))
-    assert told.command_config == str(file.parent / "prod.properties")
-    assert (told.zookeeper, told.environment, told.is_read_only) == ("zk:2181/kafka", "production", True)
-    assert told.color == "magenta"
-    assert (told.protected_topics, told.traffic_bytes_per_s) == (("payments*",), 50_000)
-    assert told.metrics_urls == {1: "http://b1:7071/metrics"}
+    loaded = config.profile("prod-eu")
+    assert loaded.bootstrap_servers == (Address("b1", 9092), Address("b2", 9093))
+    assert loaded.command_config == str(file.parent / "prod.properties")
+    assert (loaded.zookeeper, loaded.environment, loaded.is_read_only) == (
+        "zk:2181/kafka",
+        "production",
+        True,
+    )
+    assert loaded.color == "magenta"
+    assert (loaded.protected_topics, loaded.traffic_bytes_per_s) == (("payments*",), 50_000)
+    assert loaded.metrics_urls == {1: "http://b1:7071/metrics"}
 
 
 @pytest.mark.parametrize(
@@ -120,10 +124,10 @@ metrics = { 1 = "http://b1:7071/metrics" }
     ],
 )  # fmt: skip
 def test_what_cannot_be_used_is_told_with_its_line(file: Path, text: str, sentence: str) -> None:
-    with pytest.raises(ConfigError) as told:
+    with pytest.raises(ConfigError) as raised:
         read(file, text)
-    assert sentence in str(told.value)
-    assert str(told.value).startswith(str(file))
+    assert sentence in str(raised.value)
+    assert str(raised.value).startswith(str(file))
 
 
 def test_a_profile_that_is_not_there_is_told_with_those_that_are(file: Path) -> None:
@@ -216,9 +220,9 @@ def test_secrets_in_the_file_itself_must_be_asked_for(file: Path) -> None:
     ],
 )
 def test_a_secret_that_cannot_be_had_is_told_without_it(file: Path, source: str, sentence: str) -> None:
-    with pytest.raises(ConfigError) as told:
+    with pytest.raises(ConfigError) as raised:
         password(file, source)
-    assert sentence in str(told.value)
+    assert sentence in str(raised.value)
 
 
 def test_a_file_of_secrets_that_others_may_read_is_refused(file: Path, tmp_path: Path) -> None:
@@ -230,26 +234,26 @@ def test_a_file_of_secrets_that_others_may_read_is_refused(file: Path, tmp_path:
 
 @pytest.mark.skipif(os.name != "posix", reason="what a file is called differs")
 def test_stores_of_java_are_found_beside_the_file(file: Path, tmp_path: Path) -> None:
-    told = profile(file, '[profiles.p.client]\n"security.protocol" = "SSL"\n"ssl.ca.location" = "ca.pem"')
+    loaded = profile(file, '[profiles.p.client]\n"security.protocol" = "SSL"\n"ssl.ca.location" = "ca.pem"')
     with pytest.raises(ConfigError, match=r"ca\.pem cannot be read"):
-        told.security()
+        loaded.security()
     (tmp_path / "ca.pem").write_text("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")
-    security = told.security()
+    security = loaded.security()
     assert security is not None
     assert security.tls.trusted is not None
 
 
 def test_what_java_would_refuse_is_told_with_its_line(file: Path) -> None:
-    told = profile(file, '[profiles.p.client]\n"security.protocol" = "SASL"')
+    loaded = profile(file, '[profiles.p.client]\n"security.protocol" = "SASL"')
     with pytest.raises(ConfigError, match=r"config\.toml: line 4: security\.protocol: 'SASL' is not one of"):
-        told.security()
+        loaded.security()
 
 
 def test_files_with_schemas_are_found_beside_the_file(file: Path) -> None:
-    told = profile(
+    loaded = profile(
         file, 'schemas = { "a, b*" = "a.avsc", c = "/x/c.proto#shop.C" }\nkey_schemas = { a = "k.avsc" }'
     )
-    assert told.schema_files == (
+    assert loaded.schema_files == (
         SchemaFile("a", str(file.parent / "a.avsc")),
         SchemaFile("b*", str(file.parent / "a.avsc")),
         SchemaFile("c", "/x/c.proto", "shop.C"),
@@ -258,8 +262,8 @@ def test_files_with_schemas_are_found_beside_the_file(file: Path) -> None:
 
 
 def test_what_must_not_be_seen_is_masked_in_values_and_keys(file: Path) -> None:
-    told = profile(file, 'masks = { "pay*" = [".card"], users = true }\nkey_masks = { users = true }')
-    decoder = Decoder(masks=Masks(told.mask_rules))
+    loaded = profile(file, 'masks = { "pay*" = [".card"], users = true }\nkey_masks = { users = true }')
+    decoder = Decoder(masks=Masks(loaded.mask_rules))
 
     def shown(topic: str, key: bytes, value: bytes) -> tuple[str, str]:
         return decoder.read(key, topic, RecordPart.KEY).text, decoder.read(
@@ -310,9 +314,9 @@ def test_blanks_and_commas_do_not_switch_a_mask_off(file: Path, written: str) ->
     ],
 )  # fmt: skip
 def test_a_setting_that_would_do_nothing_is_told(file: Path, setting: str, sentence: str) -> None:
-    with pytest.raises(ConfigError) as told:
+    with pytest.raises(ConfigError) as raised:
         profile(file, f"[profiles.p.client]\nsecurity.protocol = 'SASL_SSL'\n{setting}").security()
-    assert sentence in str(told.value)
+    assert sentence in str(raised.value)
 
 
 def test_names_of_java_need_no_quotes(file: Path) -> None:
@@ -324,11 +328,11 @@ sasl.username = "ann"
 sasl.password = { command = "echo hunter2" }
 client.rack = "eu-1a"
 """
-    told = profile(file, text)
-    security = told.security()
+    loaded = profile(file, text)
+    security = loaded.security()
     assert security is not None
     assert security.login == PasswordLogin(Mechanism.PLAIN, "ann", Secret("hunter2"))
-    assert told.rack == "eu-1a"
+    assert loaded.rack == "eu-1a"
     with pytest.raises(ConfigError, match=r"line 8: .*sasl\.password: secrets cannot be stored in this file"):
         profile(file, text.replace('{ command = "echo hunter2" }', '"hunter2"')).security()
 

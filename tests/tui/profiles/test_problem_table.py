@@ -18,10 +18,10 @@ def limits_of(folder: Path, text: str) -> ProblemLimits:
 
 
 def test_times_of_groups_and_keys_to_ignore(tmp_path: Path) -> None:
-    told = limits_of(
+    limits = limits_of(
         tmp_path, 'groups = { "nightly-*" = "12h" }\nignore = ["one-copy:test-*", "leaders-away"]'
     )
-    assert told == ProblemLimits((("nightly-*", 43_200.0),), ("one-copy:test-*", "leaders-away"))
+    assert limits == ProblemLimits((("nightly-*", 43_200.0),), ("one-copy:test-*", "leaders-away"))
 
 
 @pytest.mark.parametrize(

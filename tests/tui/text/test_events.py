@@ -82,7 +82,7 @@ def test_partitions_that_are_moved_are_counted_with_where_they_leave() -> None:
 
 def test_single_entries_say_what_happened_to_whom() -> None:
     story = healed()
-    said = {
+    lines = {
         f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
     }
     assert {
@@ -91,7 +91,7 @@ def test_single_entries_say_what_happened_to_whom() -> None:
         "a-1 leader 2 → 1  epoch 1",
         "b-0 ISR 1,2,3 → 1,3",
         "b-0 ISR 1,3 → 1,2,3",
-    } <= said
+    } <= lines
 
 
 def test_a_move_whose_aim_is_not_known_yet_names_none() -> None:
@@ -101,10 +101,10 @@ def test_a_move_whose_aim_is_not_known_yet_names_none() -> None:
         scripted.tell(MovingChanged(scripted.stamp(), moving))
         scripted.wait(5)
     (story,) = scripted.stories
-    said = [
+    lines = [
         f"{entry_subject(entry)} {describe_entry(entry)}" for entry in map(story.entry, range(story.size))
     ]
-    assert said == ["a-0 reassignment started", "a-0 reassignment ended, replicas remain 1,2,3"]
+    assert lines == ["a-0 reassignment started", "a-0 reassignment ended, replicas remain 1,2,3"]
 
 
 def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> None:
@@ -138,9 +138,9 @@ def test_configuration(kind: str, name: str, changes: dict[str, str | None], sai
 
 
 def test_a_source_that_is_stale_is_named_once() -> None:
-    told = "zookeeper: ZooKeeper does not answer; its data is stale"
+    message = "zookeeper: ZooKeeper does not answer; its data is stale"
     assert (
-        describe_entry(TimelineEntry(EventKind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=told))
+        describe_entry(TimelineEntry(EventKind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=message))
         == "ZooKeeper does not answer"
     )
     assert (

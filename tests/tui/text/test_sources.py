@@ -15,10 +15,10 @@ ASKED = "Source      broker polling (the metadata log cannot be read)"
 
 def lines_of(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> set[str]:
     printed = set(status_lines(snapshot, limit=1, is_replay=is_replay))
-    told = {line.removeprefix("Source      ") for line in printed if "Source " in line}
+    lines = {line.removeprefix("Source      ") for line in printed if "Source " in line}
     panel = broker_panel(OverviewFacts(snapshot, NOW, is_replay=is_replay), 60, 20)
     shown = (plain(row.line) for row in panel.rows)
-    assert {line.removeprefix("Source  ") for line in shown if line.startswith("Source")} == told
+    assert {line.removeprefix("Source  ") for line in shown if line.startswith("Source")} == lines
     return printed
 
 

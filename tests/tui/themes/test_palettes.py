@@ -112,7 +112,7 @@ async def test_a_theme_is_put_on_by_its_word() -> None:
         await shown.type("theme pink")
         await shown.press("enter")
         wrong = "Unknown theme 'pink'. Choose from: ktui-dark, ktui-light, ktui-high-contrast, terminal, textual-dark,"
-        assert any(sentence.startswith(wrong) for sentence in said(shown))
+        assert any(message.startswith(wrong) for message in said(shown))
         for typed, worn in (("theme nord", "nord"), ("theme mocha", "catppuccin-mocha")):
             await shown.press("colon")
             await shown.type(typed)

@@ -69,8 +69,8 @@ def test_zero_differs_from_a_gap_and_every_step_of_a_sparkline_from_the_others()
 
 
 async def test_no_screen_has_more_than_ascii() -> None:
-    look = ConsoleAppearance(charset=Charset.ASCII_SIGNS)
-    async with console(without_broker_2(small()), size=(120, 40), look=look) as shown:
+    appearance = ConsoleAppearance(charset=Charset.ASCII_SIGNS)
+    async with console(without_broker_2(small()), size=(120, 40), look=appearance) as shown:
         await shown.move(busy())
         for key in (*"123", "enter", *"4579", "question_mark", "escape", "c", "ctrl+p"):
             await shown.press(key)

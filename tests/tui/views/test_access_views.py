@@ -34,11 +34,11 @@ Answering = Callable[[Any], None]
 
 @pytest.fixture
 def rules(monkeypatch: pytest.MonkeyPatch) -> Answering:
-    def answer(told: Any) -> None:
+    def answer(result: Any) -> None:
         async def fetch(pool: Any) -> Any:
-            if isinstance(told, Exception):
-                raise told
-            return told
+            if isinstance(result, Exception):
+                raise result
+            return result
 
         for module, name in ((access, "fetch_acls"), (tab, "fetch_acls")):
             monkeypatch.setattr(module, name, fetch)
@@ -135,18 +135,18 @@ async def test_users_and_quotas(rules: Answering) -> None:
 async def test_nothing_is_asked_when_it_is_not_shown(
     rules: Answering, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    asked: list[int] = []
+    calls: list[int] = []
 
     async def fetch(pool: Any) -> tuple[AclEntry, ...]:
-        asked.append(1)
+        calls.append(1)
         return RULES
 
     monkeypatch.setattr(access, "fetch_acls", fetch)
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "acls")
-        await ui.until(lambda: asked == [1])
+        await ui.until(lambda: calls == [1])
         await ui.pass_time(20)
-        await ui.until(lambda: asked == [1, 1])
+        await ui.until(lambda: calls == [1, 1])
         await ui.press("1")
         await ui.pass_time(60)
-        assert asked == [1, 1]
+        assert calls == [1, 1]

@@ -278,8 +278,8 @@ async def test_on_a_broker_only_its_own_leaders_come_back(stage: Stage) -> None:
         await ui.until(lambda: "orders-1   leader 1 → 2" in ui.text)
         assert "orders-0" not in ui.text
         await ui.press("escape", "j", "E")
-        said = "No election is needed for partitions that prefer broker 3"
-        await ui.until(lambda: any(said in each.message for each in ui.app._notifications))
+        message = "No election is needed for partitions that prefer broker 3"
+        await ui.until(lambda: any(message in each.message for each in ui.app._notifications))
 
 
 async def test_partitions_move_by_a_plan_that_is_shown_first(stage: Stage) -> None:

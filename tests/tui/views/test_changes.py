@@ -45,7 +45,7 @@ def admin() -> FakeAdmin:
 
 @pytest.fixture
 def cluster(admin: FakeAdmin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
-    async def fetch(pool: Any, asked: Any, *, timeout_s: float) -> TopicDetails:
+    async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
         configs = (
             value("retention.ms", "129600000", ConfigSource.TOPIC),
             value("max.message.bytes", "9", ConfigSource.TOPIC),
@@ -198,7 +198,7 @@ async def test_a_topic_like_the_one_under_the_cursor(cluster: Any, admin: FakeAd
 async def test_settings_that_could_not_be_read_are_not_left_out_in_silence(
     cluster: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def fetch(pool: Any, asked: Any, *, timeout_s: float) -> TopicDetails:
+    async def fetch(pool: Any, args: Any, *, timeout_s: float) -> TopicDetails:
         return TopicDetails(configs=None)
 
     monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)

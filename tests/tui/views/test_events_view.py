@@ -52,12 +52,12 @@ async def test_a_story_opens_and_closes_and_an_entry_leads_to_its_topic() -> Non
         assert "1 leader moved, 3 ISR shrinks" in line
         assert "ongoing 4m" in line
         assert "leader 2 → 1  epoch 1" in running.line_with("orders-1")
-        told = running.lines
+        lines = running.lines
         await running.press("enter")
         assert "▾" in running.line_with("broker 2 left")
         assert "leader 2 → 1  epoch 1" in running.line_with("orders-1")
         await running.press("enter")
-        assert running.lines == told
+        assert running.lines == lines
         await running.press("enter", "down", "down", "enter")
         assert running.app.page_stack.here.subject == "orders"
         await running.press("escape")

@@ -54,14 +54,14 @@ async def open_history(ui: Console) -> None:
 
 
 async def test_since_when_it_is_behind_and_who_left(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked: list[tuple[str, int]] = []
+    requests: list[tuple[str, int]] = []
 
     async def read(_pool: Any, _topics: Any, group: str, since_ms: int) -> GroupHistory:
-        asked.append((group, NOW_MS - since_ms))
+        requests.append((group, NOW_MS - since_ms))
         return history(since_ms)
 
     async def again(_pool: Any, _topics: Any, past: GroupLog, since_ms: int) -> GroupHistory:
-        asked.append((f"{past.group} again", NOW_MS - since_ms))
+        requests.append((f"{past.group} again", NOW_MS - since_ms))
         return history(since_ms)
 
     monkeypatch.setattr(shown, "read_history", read)
@@ -72,8 +72,8 @@ async def test_since_when_it_is_behind_and_who_left(monkeypatch: pytest.MonkeyPa
         assert "for 3h, lag 3,000" in ui.text
         assert "1 left: billing-1 (10.0.0.7)" in ui.text
         await ui.press("left_square_bracket")
-        await ui.until(lambda: len(asked) == 2)
-        assert asked == [("billing", 24 * HOUR_MS), ("billing again", 6 * HOUR_MS)]
+        await ui.until(lambda: len(requests) == 2)
+        assert requests == [("billing", 24 * HOUR_MS), ("billing again", 6 * HOUR_MS)]
         await ui.press("escape")
         assert ui.lines[2].startswith("Groups")
 
@@ -97,12 +97,12 @@ async def test_it_tells_the_same_moment_as_the_list_of_what_is_wrong(monkeypatch
 
 async def test_it_goes_on_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:
     """More seldom where it takes long to read."""
-    asked: list[float] = []
+    calls: list[float] = []
     async with console(small()) as ui:
 
         async def read(_pool: Any, _topics: Any, _group: str, since_ms: int) -> GroupHistory:
-            asked.append(ui.feed.clocks.passed)
-            ui.feed.clocks.passed += len(asked) - 1
+            calls.append(ui.feed.clocks.passed)
+            ui.feed.clocks.passed += len(calls) - 1
             return history(since_ms)
 
         monkeypatch.setattr(shown, "read_history", read)
@@ -110,9 +110,9 @@ async def test_it_goes_on_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:
         await ui.until(lambda: "Lagging since" in ui.text)
         for count, pause_s in ((2, shown.PERIOD_S), (3, 100.0)):
             await ui.pass_time(pause_s - 2)
-            assert len(asked) == count - 1
+            assert len(calls) == count - 1
             await ui.pass_time(2)
-            await ui.until(lambda count=count: len(asked) == count)  # type: ignore[misc]
+            await ui.until(lambda count=count: len(calls) == count)  # type: ignore[misc]
 
 
 @pytest.mark.thorough
@@ -139,14 +139,18 @@ async def test_a_coordinator_that_was_silent_once_is_asked_again(monkeypatch: py
 
 @pytest.mark.thorough
 async def test_what_was_read_stays_while_the_log_cannot_be_read(monkeypatch: pytest.MonkeyPatch) -> None:
-    told: list[GroupHistory] = []
+    histories: list[GroupHistory] = []
 
     async def read(_pool: Any, _topics: Any, _group: str, _since_ms: int) -> GroupHistory:
-        return told.pop()
+        return histories.pop()
 
     monkeypatch.setattr(shown, "read_history", read)
     async with console(small()) as ui:
-        told += [history(0), GroupHistory(GroupLog("billing", reason="broker 2 is silent"), 0), history(0)]
+        histories += [
+            history(0),
+            GroupHistory(GroupLog("billing", reason="broker 2 is silent"), 0),
+            history(0),
+        ]
         await open_history(ui)
         await ui.until(lambda: "Lagging since" in ui.text)
         await ui.pass_time(shown.PERIOD_S)
@@ -172,10 +176,10 @@ async def test_a_past_that_may_not_be_read_says_so(monkeypatch: pytest.MonkeyPat
 
 
 def test_who_may_not_see_all_topics_is_not_told_that_it_kept_up() -> None:
-    told = replace(history(0), behind=(), errors=("the lag on payments is unknown: needs Describe",))
-    first, error = (plain(line) for line in rows.summary_lines(told, TimeFormatter(is_utc=True)))
+    partial = replace(history(0), behind=(), errors=("the lag on payments is unknown: needs Describe",))
+    first, error = (plain(line) for line in rows.summary_lines(partial, TimeFormatter(is_utc=True)))
     assert first.startswith("Lag history is incomplete, lag ?")
     assert error == "▲ the lag on payments is unknown: needs Describe"
-    document = history_document(told)
-    assert document["errors"] == list(told.errors)
+    document = history_document(partial)
+    assert document["errors"] == list(partial.errors)
     assert {point["lag"] for point in document["lag"]} == {None}

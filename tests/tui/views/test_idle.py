@@ -94,9 +94,9 @@ async def test_while_nothing_moves_no_row_is_made_anew(monkeypatch: pytest.Monke
     made = list[str]()
     topic_row = rows.topic_row
 
-    def noted(topic: Topic, look: rows.TopicRowContext) -> Row:
+    def noted(topic: Topic, context: rows.TopicRowContext) -> Row:
         made.append(topic.name)
-        return topic_row(topic, look)
+        return topic_row(topic, context)
 
     monkeypatch.setattr(rows, "topic_row", noted)
     store = RateStore()

@@ -90,6 +90,6 @@ async def test_every_screen_can_be_saved_as_a_picture(
             await ui.press(key, "ctrl+e")
             await ui.until(lambda name=name: (tmp_path / f"ktui-{name}-20261123T140000Z.txt").exists())
             assert "payments" in (tmp_path / f"ktui-{name}-20261123T140000Z.txt").read_text()
-            picture = (tmp_path / f"ktui-{name}-20261123T140000Z.svg").read_text()
-            assert "payments" in picture
-            assert "@font-face" not in picture
+            svg = (tmp_path / f"ktui-{name}-20261123T140000Z.svg").read_text()
+            assert "payments" in svg
+            assert "@font-face" not in svg

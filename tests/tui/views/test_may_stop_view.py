@@ -71,9 +71,9 @@ async def opened(
     snapshot: ClusterSnapshot, *keys: str, size: tuple[int, int] = SMALL
 ) -> AsyncIterator[Console]:
     """From the list of brokers."""
-    pictures = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
+    publisher = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
     cluster = SimpleNamespace(
-        pool=None, zookeeper=None, target=ConnectionConfig(timeout_s=1.0), pictures=pictures
+        pool=None, zookeeper=None, target=ConnectionConfig(timeout_s=1.0), pictures=publisher
     )
     async with console(snapshot, cluster=cluster, size=size) as ui:
         await ui.press("2", *keys, "B")
@@ -318,10 +318,10 @@ async def test_a_broker_that_is_left_out_does_not_stop_the_round(brokers: Broker
 
 def test_only_the_first_of_many_partitions_are_listed_and_none_that_the_picture_lacks() -> None:
     reason = UnsafeReason(ReasonKind.OFFLINE, 5_000, (("orders", tuple(range(5_000))),))
-    told = affected_partition_lines(
+    lines = affected_partition_lines(
         StopVerdict(1, NodeRole.BROKER, (reason,)), kraft([topic("orders", 3)]), 80, 20
     )
-    assert plain(told[-1]).strip() == "and 4,997 more"
+    assert plain(lines[-1]).strip() == "and 4,997 more"
 
 
 @pytest.mark.parametrize(("since", "holds_up"), [(NOW - 300, False), (NOW + 1, True)])

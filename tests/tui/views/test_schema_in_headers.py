@@ -27,17 +27,21 @@ async def test_keys_and_values_everywhere() -> None:
         decoder = Decoder(SchemaRegistry(stub.url))
         await decoder.prepare([one])
     decoded = record_document(one, decoder)["decoded"]
-    assert {name: told for name, told in decoded.items() if "fingerprint" not in name} == {
+    assert {name: value for name, value in decoded.items() if "fingerprint" not in name} == {
         "key": {"id": 7}, "key_type": "shop.Order", "value": {"id": 8}, "value_type": "shop.Order",
     }  # fmt: skip
     line = tail_text.record_line(one, None, decoder)
     assert '  Order {"id":7}  ' in line
     assert line.endswith('  Order {"id":8}\n')
-    look = RecordDisplayOptions(decoder, TimeFormatter())
-    texts = [look.decode_key(one).text, look.decode_value(one).text, look.decode_value_prefix(one).text]
+    options = RecordDisplayOptions(decoder, TimeFormatter())
+    texts = [
+        options.decode_key(one).text,
+        options.decode_value(one).text,
+        options.decode_value_prefix(one).text,
+    ]
     assert texts == ['{"id":7}', '{"id":8}', '{"id":8}']
     row = TailLineFormatter(decoder, TimeFormatter(), 100, 0.0)
     assert row.decode_key(one).text == '{"id":7}'
     assert [run.text for run in row.line(one)[-2:]] == ["Order ", '{"id":8}']
-    shown = "\n".join("".join(run.text for run in line) for line in record_lines(one, look, ""))
+    shown = "\n".join("".join(run.text for run in line) for line in record_lines(one, options, ""))
     assert f"avro  schema {GUID}  shop.Order" in shown

@@ -76,13 +76,13 @@ async def test_only_what_is_seen_is_asked_for() -> None:
             await ui.until(lambda: "topic-0000-value" in ui.text and "…" not in ui.text)
             assert "Schemas  5,000 of 5,000" in ui.text
             rows = sum("-value  " in line and "BACKWARD" in line for line in ui.lines)
-            asked = {path.split("/")[2] for path in stub.asked if path.startswith("/subjects/")}
+            requested = {path.split("/")[2] for path in stub.asked if path.startswith("/subjects/")}
             assert 10 < rows < 25
-            assert asked == set(names[:rows])
+            assert requested == set(names[:rows])
             await ui.press("end")
             await ui.until(lambda: "─ topic-4999-value  version 1" in ui.text and "…" not in ui.text)
-            asked = {path.split("/")[2] for path in stub.asked if path.startswith("/subjects/")}
-            assert len(asked) <= 2 * rows
+            requested = {path.split("/")[2] for path in stub.asked if path.startswith("/subjects/")}
+            assert len(requested) <= 2 * rows
 
 
 @pytest.mark.thorough

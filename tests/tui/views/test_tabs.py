@@ -23,8 +23,8 @@ def test_only_what_is_not_well_is_told() -> None:
         ProblemKind.TASK_FAILED, ProblemSubject(connector="c"), Severity.AMBER, explained_by=gone.key
     )
     note = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="b"), Severity.NOTE)
-    told = tab_badges(ProblemsSnapshot((gone, caused, late, note)))
-    assert {screen: (run.text, run.tone) for screen, run in told.items()} == {
+    badges = tab_badges(ProblemsSnapshot((gone, caused, late, note)))
+    assert {screen: (run.text, run.tone) for screen, run in badges.items()} == {
         "brokers": ("1", Tone.BAD),
         "problems": ("2", Tone.BAD),
         "groups": ("1", Tone.WARN),

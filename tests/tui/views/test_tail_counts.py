@@ -17,8 +17,8 @@ def words(counts: TailCounts) -> str:
 
 def test_what_is_missing_is_counted_where_everything_is() -> None:
     assert words(TailCounts(seen=5, matched=5, shown=5)) == "5 records: from now on, then live"
-    told = words(TailCounts(lost=7, damaged=2, held_back=1))
-    assert "7 deleted before being read  2 unreadable batches  1 blocked by an open transaction" in told
+    text = words(TailCounts(lost=7, damaged=2, held_back=1))
+    assert "7 deleted before being read  2 unreadable batches  1 blocked by an open transaction" in text
 
 
 def test_advice_names_the_keys_of_the_user() -> None:

@@ -181,13 +181,13 @@ async def test_newer_rates_cost_nothing_while_the_screen_is_paused(repaints: lis
     async with console(small()) as ui:
         await ui.press("3")
         await ui.move(busy())
-        asked: list[Any] = []
-        ui.app.pages.view.tick = lambda: asked.append("tick")  # type: ignore[method-assign]
+        calls: list[Any] = []
+        ui.app.pages.view.tick = lambda: calls.append("tick")  # type: ignore[method-assign]
         repaints.clear()
         ui.app.state.toggle_pause()
         ui.feed.give(rates=busy(2))
         await ui.settle()
-        assert (asked, repaints) == ([], [])
+        assert (calls, repaints) == ([], [])
 
 
 async def test_where_no_topic_may_be_seen_traffic_is_not_called_zero() -> None:

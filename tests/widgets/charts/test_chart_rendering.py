@@ -99,13 +99,13 @@ def test_times_are_those_of_the_zone_shown() -> None:
 
 def test_several_series_are_told_apart_by_letters_and_inks() -> None:
     series = tuple(ChartSeries(name, TIMES, (level,) * SECONDS) for name, level in (("x", 10.0), ("y", 20.0)))
-    picture = render_chart(ChartData("Two", series, zone=UTC), 80, 22)
-    assert picture.lines[1] == (("a x 10", 0), ("  ", Tone.MUTED), ("b y 20", 1))
-    shown = picture.text().splitlines()
+    chart = render_chart(ChartData("Two", series, zone=UTC), 80, 22)
+    assert chart.lines[1] == (("a x 10", 0), ("  ", Tone.MUTED), ("b y 20", 1))
+    shown = chart.text().splitlines()
     rows = {letter: row for row, line in enumerate(shown) if row > 1 for letter in "ab" if letter in line}
     assert rows["a"] > rows["b"] == 2
     assert {
-        ink for text, ink in picture.lines[2] if "⠒" in text or "⠉" in text or "⣀" in text or "⠤" in text
+        ink for text, ink in chart.lines[2] if "⠒" in text or "⠉" in text or "⣀" in text or "⠤" in text
     } == {1}
 
 
@@ -188,27 +188,27 @@ def test_only_zeros_lie_on_the_axis() -> None:
 
 @pytest.mark.parametrize(("width", "height"), [(31, 20), (80, 7), (10, 1), (0, 0), (3, 2)])
 def test_too_small_is_a_sentence_that_fits(width: int, height: int) -> None:
-    picture = render_chart(one(), width, height)
-    assert len(picture.lines) <= height
-    assert all(len(line) <= width for line in picture.text().splitlines())
-    assert "┤" not in picture.text()
+    chart = render_chart(one(), width, height)
+    assert len(chart.lines) <= height
+    assert all(len(line) <= width for line in chart.text().splitlines())
+    assert "┤" not in chart.text()
 
 
 @pytest.mark.parametrize(("width", "height"), [(32, 8), (33, 9), (40, 8), (80, 24), (200, 60)])
 @pytest.mark.parametrize("count", [1, 7])
 def test_lines_are_never_wider_or_more_than_asked(width: int, height: int, count: int) -> None:
     series = tuple(ChartSeries("long-name-" * 9, TIMES, RISING) for _ in range(count))
-    picture = render_chart(ChartData("A title " * 9, series, unit="msg/s", zone=UTC), width, height)
-    assert len(picture.lines) == height
-    assert all(len(line) <= width for line in picture.text().splitlines())
+    chart = render_chart(ChartData("A title " * 9, series, unit="msg/s", zone=UTC), width, height)
+    assert len(chart.lines) == height
+    assert all(len(line) <= width for line in chart.text().splitlines())
 
 
 def test_ascii_charts_hold_ascii_only() -> None:
     two = (ChartSeries("x", TIMES, RISING), ChartSeries("y", TIMES, RISING[::-1]))
     for series in (two[:1], two):
-        picture = render_chart(ChartData("Long " * 30, series, zone=UTC), 80, 22, glyphs=Glyphs.ASCII)
-        assert picture.text().isascii()
-    assert "a" in picture.text()
+        chart = render_chart(ChartData("Long " * 30, series, zone=UTC), 80, 22, glyphs=Glyphs.ASCII)
+        assert chart.text().isascii()
+    assert "a" in chart.text()
 
 
 def test_a_library_that_cannot_be_loaded_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -162,9 +162,11 @@ async def test_a_refusal_is_shown_and_nothing_typed_is_lost() -> None:
 
 async def test_fields_appear_when_they_are_asked_for_and_those_that_are_there_keep_what_was_typed() -> None:
     kinds = FieldSpec("kind", "Kind", kind=FieldKind.CHOICE, value="a", choices=("a", "b"))
-    asked = FormOutcome(ok=False, sentence="A login is wanted.", fields=(FieldSpec("user", "User"), kinds))
+    needs_login = FormOutcome(
+        ok=False, sentence="A login is wanted.", fields=(FieldSpec("user", "User"), kinds)
+    )
     others = FormOutcome(ok=False, sentence="Another.", fields=(replace(kinds, choices=("c", "b")),))
-    app = FormApp(asked, others, fields=FIELDS[:1])
+    app = FormApp(needs_login, others, fields=FIELDS[:1])
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "enter")
         await settled(pilot)
@@ -282,12 +284,12 @@ async def test_enter_goes_from_field_to_field_also_where_one_chooses() -> None:
 
 
 async def test_a_long_error_is_broken_not_cut() -> None:
-    sentence = "this name and orders.eu differ only in . and _, which are the same in the names of metrics"
-    app = FormApp(FormOutcome(ok=False, sentence="No.", errors={"name": sentence}))
+    message = "this name and orders.eu differ only in . and _, which are the same in the names of metrics"
+    app = FormApp(FormOutcome(ok=False, sentence="No.", errors={"name": message}))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*"orders", "ctrl+s")
         await settled(pilot)
-        assert " ".join(remark(app, "name").split()) == f"! {sentence}"
+        assert " ".join(remark(app, "name").split()) == f"! {message}"
         assert app.form.query_one("#remark").size.height == 2
         await pilot.press("x")
         await pilot.pause()

@@ -61,13 +61,13 @@ def test_a_slow_line_gets_parts_that_do_not_hold_a_key_up() -> None:
     now = 0.0
     way = FrameTracker(lambda: now)
     answers = ((100, 0.05), (4_000, 0.25), (4_000, 0.25), (4_000, 0.051))
-    told = []
+    frame_limits = []
     for size, seconds in answers:
         column = int(way.register_frame(size).partition(";")[2].partition("H")[0]) - 1
         now += seconds
         way.acknowledge(column, now)
-        told.append(way.max_frame_bytes)
-    assert told == [float("inf"), float("inf"), pytest.approx(1_500), float("inf")]
+        frame_limits.append(way.max_frame_bytes)
+    assert frame_limits == [float("inf"), float("inf"), pytest.approx(1_500), float("inf")]
 
 
 def test_an_answer_counts_for_all_frames_before_it_and_a_lost_one_is_not_waited_for() -> None:

@@ -36,10 +36,10 @@ async def test_rules_in_words(version: int) -> None:
          "acls": [acl("User:*", 2, 2, "10.0.0.1"), acl("User:new", 77, 3)]},
     ]  # fmt: skip
     link = scripted(DESCRIBE, version, {"resources": resources})
-    told = await describe_acls(link)
-    assert told[0] == NEVER
-    assert told[1] == READ
-    assert told[2].operation == "operation 77"
+    acls = await describe_acls(link)
+    assert acls[0] == NEVER
+    assert acls[1] == READ
+    assert acls[2].operation == "operation 77"
     sent = link.sent[0].read()
     assert (sent.resource_type_filter, sent.operation, sent.permission_type) == (1, 1, 1)
 
@@ -55,10 +55,10 @@ async def test_no_authorizer_and_no_right_are_two_things() -> None:
 
 async def test_rules_are_made() -> None:
     link = scripted(CREATE, 3, {"results": [{}, {"error_code": 31}]})
-    told = await create_acls(link, [READ, NEVER])
-    assert told[0] is None
-    assert isinstance(told[1], AuthorizationError)
-    assert "Alter on Cluster" in str(told[1])
+    results = await create_acls(link, [READ, NEVER])
+    assert results[0] is None
+    assert isinstance(results[1], AuthorizationError)
+    assert "Alter on Cluster" in str(results[1])
     first, second = link.sent[0].read().creations
     assert (first.resource_type, first.resource_name, first.resource_pattern_type) == (2, "ord", 4)
     assert (first.principal, first.host, first.operation, first.permission_type) == ("User:alice", "*", 3, 3)
@@ -91,8 +91,8 @@ async def test_users_and_never_their_secrets() -> None:
     infos = [{"mechanism": 2, "iterations": 8192}, {"mechanism": 9, "iterations": 1}]
     results = [{"user": "zoe", "credential_infos": infos[:1]}, {"user": "ann", "credential_infos": infos},
                {"user": "gone", "error_code": 91}]  # fmt: skip
-    told = await describe_scram_users(scripted(SCRAM, 0, {"results": results}))
-    assert told == (
+    users = await describe_scram_users(scripted(SCRAM, 0, {"results": results}))
+    assert users == (
         ScramUser("ann", {"SCRAM-SHA-512": 8192, "mechanism 9": 1}),
         ScramUser("zoe", {"SCRAM-SHA-512": 8192}),
     )
@@ -135,13 +135,13 @@ async def test_quotas(version: int) -> None:
         {"entity": [{"entity_type": "user", "entity_name": "ann"}, {"entity_type": "client-id", "entity_name": None}],
          "values": [{"key": "producer_byte_rate", "value": 1024.0}, {"key": "consumer_byte_rate", "value": 2048.0}]},
     ]  # fmt: skip
-    told = await describe_quotas(scripted(QUOTAS, version, {"entries": entries}))
+    quotas = await describe_quotas(scripted(QUOTAS, version, {"entries": entries}))
     assert (
         Quota(
             {"client-id": None, "user": "ann"}, {"consumer_byte_rate": 2048.0, "producer_byte_rate": 1024.0}
         )
-        in told
+        in quotas
     )
-    assert told[-1] == Quota({"user": None}, {"request_percentage": 50.0})
+    assert quotas[-1] == Quota({"user": None}, {"request_percentage": 50.0})
     with pytest.raises(AuthorizationError, match="DescribeConfigs on Cluster"):
         await describe_quotas(scripted(QUOTAS, version, {"error_code": 31, "entries": None}))

@@ -13,8 +13,8 @@ ALTER_QUOTAS, SCRAM = 49, 50
 async def test_limits_are_set_and_taken_away(version: int) -> None:
     link = scripted(ALTER_QUOTAS, version, {"entries": [{"error_code": 42, "error_message": "no"}]})
     limits = {"producer_byte_rate": 5e6, "consumer_byte_rate": None}
-    told = await alter_quota(link, {"user": "ann", "client-id": None}, limits, validate_only=True)
-    assert (told.code, told.message) == (42, "no")
+    results = await alter_quota(link, {"user": "ann", "client-id": None}, limits, validate_only=True)
+    assert (results.code, results.message) == (42, "no")
     sent = link.sent[0].read()
     assert sent.validate_only
     (entry,) = sent.entries

@@ -230,7 +230,8 @@ def test_it_is_not_done_while_a_partition_could_not_be_read(stage: Stage) -> Non
 def test_the_rate_is_kept(stage: Stage) -> None:
     times: list[float] = []
     stage.apply(
-        stage.plan(rate=2), lambda told: "Sent back" in told.sentence and times.append(time.monotonic())
+        stage.plan(rate=2),
+        lambda progress: "Sent back" in progress.sentence and times.append(time.monotonic()),
     )
     assert [round(at - times[0], 1) for at in times] == [0, 0.5, 1, 1.5, 2, 2.5]
 
@@ -269,8 +270,8 @@ def test_who_may_not_read_the_target_is_not_promised_once(stage: Stage) -> None:
 
 
 def test_a_batch_that_is_refused_is_aborted_and_sent_by_the_next_run(stage: Stage) -> None:
-    def refuse(told: ChangeProgress) -> None:
-        if told.sentence == "Sent back 2 of 6.":
+    def refuse(progress: ChangeProgress) -> None:
+        if progress.sentence == "Sent back 2 of 6.":
             stage.little.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
 
     outcome = stage.apply(stage.plan(), refuse)
@@ -305,8 +306,8 @@ def test_a_cause_whose_first_letter_fails_again_stays_and_the_others_go(stage: S
     for number in (6, 7):
         stage.little.fail(number, "too late")
 
-    def fail_again(told: ChangeProgress) -> None:
-        if told.sentence == "Sent back 1 of 8.":
+    def fail_again(progress: ChangeProgress) -> None:
+        if progress.sentence == "Sent back 1 of 8.":
             stage.little.fail(0)
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
@@ -406,9 +407,9 @@ def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
     little.put((DLQ, 0), None, None, pointer)
     plan = stage.plan()
     assert [
-        told.removeprefix("1 dead letter cannot be sent: ")
-        for told in plan.warnings
-        if " cannot be sent: " in told
+        warning.removeprefix("1 dead letter cannot be sent: ")
+        for warning in plan.warnings
+        if " cannot be sent: " in warning
     ] == [
         "already sent back twice, and failed again both times.",
         "no header identifies the source topic. Choose a target topic with --to.",

@@ -211,7 +211,7 @@ def test_what_makes_no_rules(options: str, why: str) -> None:
 
 def test_several_things_and_operations_are_a_rule_each() -> None:
     words = "--deny-principal User:b --operation read --operation DESCRIBE --topic a --topic b --group g"
-    told = " ".join(
+    text = " ".join(
         entry.text.removeprefix("Deny User:b ") for entry in asked(f"{words} --deny-host 10.0.0.1")
     )
     of_each = (
@@ -219,7 +219,7 @@ def test_several_things_and_operations_are_a_rule_each() -> None:
         for thing in ("Topic a", "Topic b", "Group g")
         for operation in ("Read", "Describe")
     )
-    assert told == " ".join(of_each)
+    assert text == " ".join(of_each)
 
 
 async def test_what_consumers_and_producers_share_may_be_gone_already(stage: Stage) -> None:

@@ -131,8 +131,8 @@ async def test_a_value_is_seen_however_it_was_written(
     admin: FakeAdmin, operator_of: Make, key: str, value: str
 ) -> None:
     with_orders(admin)
-    told = {"retention.ms": "1000", "cleanup.policy": "compact,delete", "preallocate": "true"}
-    LittleCluster(admin, topics={"orders": told})
+    configs = {"retention.ms": "1000", "cleanup.policy": "compact,delete", "preallocate": "true"}
+    LittleCluster(admin, topics={"orders": configs})
     admin.takes_effect = False
     operator = operator_of()
     change = AlterConfig(ConfigOwner.topic("orders"), {key: value})

@@ -51,10 +51,10 @@ def make(stub: StubWorker, operator: ChangeExecutor, tmp_path: Path) -> Iterator
     seen: list[object] = []
 
     async def change(kind: Callable[[ConnectWorker, str], ConnectorChange]) -> str:
-        asked = kind(ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2), "to-s3")
-        plan: ChangePlan = await operator.plan(asked)
+        operation = kind(ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2), "to-s3")
+        plan: ChangePlan = await operator.plan(operation)
         outcome = await operator.apply(plan, typed=plan.confirmation.expected)
-        seen.extend((asked, plan, outcome))
+        seen.extend((operation, plan, outcome))
         assert outcome.state is OutcomeState.DONE, outcome
         return outcome.sentence
 
@@ -94,8 +94,8 @@ async def test_what_the_worker_quotes_when_it_is_sent_is_hidden(
     edit = await operator.plan(EditConnector(worker, "to-s3", {"pin": Secret("hunter7")}))
     quoted = (400, {"message": "Refused: hunter2, hunter7"})
     stub.refuses = {"POST /connectors": quoted, "PUT /connectors/": quoted}
-    for plan, told in ((create, "Refused: ***, hunter7"), (edit, "Refused: hunter2, ***")):
-        with pytest.raises(RequestError, match=re.escape(told)):
+    for plan, expected in ((create, "Refused: ***, hunter7"), (edit, "Refused: hunter2, ***")):
+        with pytest.raises(RequestError, match=re.escape(expected)):
             await operator.apply(plan, typed=plan.confirmation.expected)
 
 
@@ -161,14 +161,14 @@ async def test_offsets_of_a_source_are_told_by_what_their_fields_say(
     stub.put("to-s3", state="STOPPED", kind="source")
     stub.offsets = [{"partition": {"protocol": "1", "table": "a"}, "offset": {"id": 5, "at": 1}}]
     file = tmp_path / "offsets.json"
-    partition, told = '{"table": "a", "protocol": 1}', stub.offsets[0]
+    partition, reported = '{"table": "a", "protocol": 1}', stub.offsets[0]
     file.write_text(f'{{"offsets": [{{"partition": {partition}, "offset": {{"at": 1, "id": 7}}}}]}}')
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     change = SetConnectorOffsets(worker, "to-s3", offsets=read_offsets(file))
     plan = await operator.plan(change)
     assert plan.facts[1:] == ("table=a  protocol=1   id=5  at=1 → at=1  id=7",)
     stub.takes_effect = False
-    stub.offsets = [{**told, "offset": {"id": 7, "at": 1}}]
+    stub.offsets = [{**reported, "offset": {"id": 7, "at": 1}}]
     assert (await operator.apply(plan, typed="to-s3")).state is OutcomeState.DONE
     with pytest.raises(RequestError, match="already has these offsets"):
         await operator.plan(change)
@@ -180,8 +180,8 @@ async def test_offsets_that_a_connector_keeps_elsewhere_are_pointed_at(
     stub.put("to-s3", state="STOPPED", kind="source")
     worker = ConnectWorker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(ResetConnectorOffsets(worker, "to-s3"))
-    said = "However, if this connector manages offsets externally, they will need to be manually reset"
-    stub.refuses = {"DELETE /connectors/to-s3/offsets": (200, {"message": said})}
+    message = "However, if this connector manages offsets externally, they will need to be manually reset"
+    stub.refuses = {"DELETE /connectors/to-s3/offsets": (200, {"message": message})}
     stub.offsets = []
     outcome = await operator.apply(plan, typed="to-s3")
     assert outcome.is_done

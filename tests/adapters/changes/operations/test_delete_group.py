@@ -40,17 +40,17 @@ async def test_the_plan_says_that_there_may_be_offsets_which_are_not_told(
     admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     groups, operator = with_groups(admin), operator_of()
-    (told, *_) = (await operator.plan(DeleteGroup("billing"))).facts
-    assert told == "2 offsets on 1 topic will be deleted"
+    (fact, *_) = (await operator.plan(DeleteGroup("billing"))).facts
+    assert fact == "2 offsets on 1 topic will be deleted"
     groups.hidden = {"__consumer_offsets"}
-    (told, *_) = (await operator.plan(DeleteGroup("billing"))).facts
+    (fact, *_) = (await operator.plan(DeleteGroup("billing"))).facts
     there_may_be = "deleted, along with any offsets on topics that you are not authorized to describe"
-    assert told.endswith(there_may_be)
+    assert fact.endswith(there_may_be)
 
     async def silent(*_: object, **__: object) -> frozenset[str]:
         raise NoResponseError("it did not answer")
 
     monkeypatch.setattr(coordinators, "hidden_topics", silent)
     groups.hidden = set()
-    (told, *_) = (await operator.plan(DeleteGroup("billing"))).facts
-    assert told.endswith(there_may_be)
+    (fact, *_) = (await operator.plan(DeleteGroup("billing"))).facts
+    assert fact.endswith(there_may_be)

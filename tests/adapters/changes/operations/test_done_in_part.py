@@ -62,9 +62,9 @@ async def test_topics_of_which_one_was_not_deleted_are_not_called_queued(
     admin.delete = only_orders  # type: ignore[method-assign]
     outcome = await run(operator_of, BOTH)
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Deleted 1 of 2 topics.")
-    (told,) = outcome.notes
-    assert told.startswith("others was not deleted: ")
-    assert note in told
+    (actual,) = outcome.notes
+    assert actual.startswith("others was not deleted: ")
+    assert note in actual
 
 
 @pytest.mark.parametrize(
@@ -114,19 +114,19 @@ async def test_records_of_a_partition_whose_answer_was_lost(admin: FakeAdmin, op
     with_orders(admin)
     LittleCluster(admin)
     answers, admin.takes_effect = admin.link.answers[ApiKey.DELETE_RECORDS], False
-    asked: list[int] = []
+    requested: list[int] = []
 
-    def told(request: object) -> object:
+    def respond(request: object) -> object:
         (part,) = request.topics[0].partitions  # type: ignore[attr-defined]
-        asked.append(part.partition_index)
+        requested.append(part.partition_index)
         if part.partition_index == 1:
             raise ConnectionLostError("it broke")
         return answers(request)
 
-    admin.link.answer(ApiKey.DELETE_RECORDS, told)  # type: ignore[arg-type]
+    admin.link.answer(ApiKey.DELETE_RECORDS, respond)  # type: ignore[arg-type]
     with pytest.raises(
         UnknownOutcomeError,
         match=r"It is unknown whether records were deleted in partition 1\. Deleted records in 1 of 2 partitions",
     ):
         await run(operator_of, RECORDS)
-    assert asked.count(1) > 1
+    assert requested.count(1) > 1

@@ -210,9 +210,10 @@ EACH = pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change
 @EACH
 async def test_refused_while_members_are_there(stage: Stage, change: Change) -> None:
     stage.groups.members["billing"] = [MEMBER]
-    told = await stage.refused(change)
+    refusal = await stage.refused(change)
     assert (
-        f"stop {'them' if isinstance(change, DeleteGroupOffsets) else 'the consumer'} first" in told.lower()
+        f"stop {'them' if isinstance(change, DeleteGroupOffsets) else 'the consumer'} first"
+        in refusal.lower()
     )
     stage.groups.members["billing"] = [MEMBER, MEMBER]
     who = "them" if isinstance(change, DeleteGroupOffsets) else "the consumers"
@@ -232,9 +233,9 @@ async def test_refused_when_members_come_between_plan_and_apply(stage: Stage, ch
 @EACH
 async def test_a_group_that_is_not_there(stage: Stage, change: Change) -> None:
     del stage.groups.offsets["billing"]
-    told = await stage.refused(change)
-    assert told.startswith("Group billing does not exist, or you are not authorized to describe it.")
-    assert ("specify its topics" in told) is isinstance(change, ResetOffsets)
+    refusal = await stage.refused(change)
+    assert refusal.startswith("Group billing does not exist, or you are not authorized to describe it.")
+    assert ("specify its topics" in refusal) is isinstance(change, ResetOffsets)
 
 
 async def test_a_group_gets_offsets_before_it_starts(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -420,12 +421,16 @@ async def test_offsets_that_may_not_be_told_are_not_taken_for_none(stage: Stage)
     stage.offsets.clear()
     stage.offsets["secret", 0] = 9
     stage.groups.hidden = {"secret", "__consumer_offsets"}
-    told = "no committed offsets on the topics that you are authorized to describe; needs Describe on Topic"
-    assert told in await stage.refused(ResetOffsets("billing", ResetTarget.EARLIEST))
-    said = await stage.refused(DeleteGroupOffsets("billing", ("secret",)))
-    assert "you are not authorized to read its offsets on secret. Requires Describe on topic secret." in said
+    message = (
+        "no committed offsets on the topics that you are authorized to describe; needs Describe on Topic"
+    )
+    assert message in await stage.refused(ResetOffsets("billing", ResetTarget.EARLIEST))
+    refusal = await stage.refused(DeleteGroupOffsets("billing", ("secret",)))
+    assert (
+        "you are not authorized to read its offsets on secret. Requires Describe on topic secret." in refusal
+    )
     plan = await stage.plan(DeleteGroup("billing"))
     assert (plan.facts, plan.undo) == (
-        (f"Cannot list all the offsets that will be deleted: {told}",),
+        (f"Cannot list all the offsets that will be deleted: {message}",),
         "not possible. The offsets could not be read, so they cannot be restored.",
     )

@@ -108,11 +108,11 @@ async def test_without_any_known_limit_a_record_may_be_compressed_to_fit(state: 
 async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Producing) -> None:
     state.writer.largest_batch = 1_000
     records = [*numbered(2), NewRecord(os.urandom(2_000), number=3), NewRecord(b"v", number=4)]
-    told = (
+    message = (
         r"^line 3: a record of 2,070 bytes is too large.* at most 1,000 .*\. Wrote 2 records before the "
         r"error\.$"
     )
-    with pytest.raises(RequestError, match=told):
+    with pytest.raises(RequestError, match=message):
         await state.write(Given(*records))
     assert state.writer.stored == records[:2]
     assert state.writer.flushes == 1
@@ -131,10 +131,10 @@ async def test_a_refusal_says_how_far_it_came(state: Producing, error: AdapterEr
     state.writer.fails_at, state.writer.error = 3, error
     with pytest.raises(type(error)) as caught:
         await state.write(Given(*numbered(5)))
-    told = "too large. Wrote 2 records before the error; line 3 is the first unacknowledged record."
-    assert str(caught.value) == told
+    message = "too large. Wrote 2 records before the error; line 3 is the first unacknowledged record."
+    assert str(caught.value) == message
     assert state.results()[0][0] == ended
-    assert state.results()[0][1].endswith(told)
+    assert state.results()[0][1].endswith(message)
     assert state.writer.is_closed
 
 
@@ -168,21 +168,21 @@ async def test_an_interrupt_tells_how_much_was_written(state: Producing) -> None
         waits.set()
         await asyncio.Event().wait()
 
-    told: list[ChangeProgress] = []
+    reports: list[ChangeProgress] = []
     change = Produce("orders", records())
     plan = await state.operator.plan(change)
-    task = asyncio.create_task(state.operator.apply(plan, report=told.append))
+    task = asyncio.create_task(state.operator.apply(plan, report=reports.append))
     await waits.wait()
     task.cancel()
     with pytest.raises(asyncio.CancelledError):
         await task
     assert state.writer.flushes == 1
     assert change.tally.records == 3
-    assert told[-1] == ChangeProgress(ChangeStage.INTERRUPTED, "Interrupted. Wrote 3 records to orders.")
-    assert state.results() == [("unknown", told[-1].sentence)]
+    assert reports[-1] == ChangeProgress(ChangeStage.INTERRUPTED, "Interrupted. Wrote 3 records to orders.")
+    assert state.results() == [("unknown", reports[-1].sentence)]
     change.tally.first_unwritten = 2
-    sentence = operation_for(change).interruption_message(change, ChangeStage.SENT)
-    assert sentence.endswith("; line 2 is the first unacknowledged record.")
+    message = operation_for(change).interruption_message(change, ChangeStage.SENT)
+    assert message.endswith("; line 2 is the first unacknowledged record.")
 
 
 async def test_an_interrupt_after_the_last_record_forgets_none(

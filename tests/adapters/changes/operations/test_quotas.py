@@ -59,8 +59,8 @@ def given(plan: ChangePlan) -> Change:
 async def test_limits_are_set_one_by_one(
     operator: ChangeExecutor, quotas: LittleQuotas, paths: ChangePaths
 ) -> None:
-    asked: Limits = {PRODUCER: 20e6, CONSUMER: 5e6}
-    plan = await operator.plan(SetQuota(OF_ALICE, asked))
+    requested: Limits = {PRODUCER: 20e6, CONSUMER: 5e6}
+    plan = await operator.plan(SetQuota(OF_ALICE, requested))
     assert plan.facts[:2] == ("producer rate   5 MB/s → 20 MB/s", "consumer rate   none → 5 MB/s")
     assert plan.undo == "ktui quota set --user alice --producer-rate 5000000 --consumer-rate none"
     assert plan.command == "ktui quota set --user alice --producer-rate 20000000 --consumer-rate 5000000"
@@ -73,12 +73,12 @@ async def test_limits_are_set_one_by_one(
     assert quotas.quotas[ALICE] == {PRODUCER: 5e6}
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.sentence == "Set quotas for user alice: producer rate 20 MB/s, consumer rate 5 MB/s."
-    assert quotas.quotas[ALICE] == asked
+    assert quotas.quotas[ALICE] == requested
     line = audit_lines(paths)[0]
     assert line["subject"] == {"kind": "quota", "names": ["user alice"]}
-    assert line["parameters"] == {"limits": asked, "before": {PRODUCER: 5e6}}
+    assert line["parameters"] == {"limits": requested, "before": {PRODUCER: 5e6}}
     with pytest.raises(NothingToDoError, match="already has these quotas"):
-        await operator.plan(SetQuota(OF_ALICE, asked))
+        await operator.plan(SetQuota(OF_ALICE, requested))
 
 
 @pytest.mark.parametrize(

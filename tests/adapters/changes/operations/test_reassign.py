@@ -62,8 +62,8 @@ async def test_two_moves_that_are_asked_for_at_once_leave_no_throttle(
     tasks = [asyncio.create_task(run(operator, change)) for change in moves]
     while len(cluster.moving) < 2:  # noqa: ASYNC110 - a value of the double
         await asyncio.sleep(0.001)
-    looked = cluster.looks
-    while cluster.looks < looked + 4:  # noqa: ASYNC110 - both have seen the other
+    poll_count = cluster.looks
+    while cluster.looks < poll_count + 4:  # noqa: ASYNC110 - both have seen the other
         await asyncio.sleep(0.001)
     for key, task in zip((OTHERS, ORDERS), reversed(tasks), strict=True):
         cluster.arrive(*key)
@@ -103,15 +103,15 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     operator: ChangeExecutor, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     answers = admin.link.answers[ApiKey.LIST_PARTITION_REASSIGNMENTS]
-    asked = asyncio.Event()
+    request_seen = asyncio.Event()
 
     def silent(_request: Any) -> Any:
-        asked.set()
+        request_seen.set()
         raise NoResponseError("broker 1: no answer")
 
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
-    await asked.wait()
+    await request_seen.wait()
     await asyncio.sleep(0.4)  # longer than the patience of the operator
     assert not task.done()
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, answers)
@@ -324,18 +324,18 @@ async def test_where_partitions_are_is_not_guessed(
 async def test_an_interrupted_move_tells_of_its_throttle(
     operator: ChangeExecutor, cluster: SlowCluster
 ) -> None:
-    told: list[ChangeProgress] = []
+    reports: list[ChangeProgress] = []
     plan = await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE))
-    task = asyncio.create_task(operator.apply(plan, typed=plan.confirmation.expected, report=told.append))
-    while not told or told[-1].stage is not ChangeStage.WAITING:  # noqa: ASYNC110 - a value of the double
+    task = asyncio.create_task(operator.apply(plan, typed=plan.confirmation.expected, report=reports.append))
+    while not reports or reports[-1].stage is not ChangeStage.WAITING:  # noqa: ASYNC110 - a value of the double
         await asyncio.sleep(0.001)
     task.cancel()
     with pytest.raises(asyncio.CancelledError):
         await task
     assert throttled(cluster)
     (rollback,) = (operator.state_folder / "rollbacks").iterdir()
-    assert f"will continue to apply it. The rollback file {rollback} " in told[-1].sentence
-    assert "The throttle stays in place until" in told[-1].sentence
+    assert f"will continue to apply it. The rollback file {rollback} " in reports[-1].sentence
+    assert "The throttle stays in place until" in reports[-1].sentence
 
 
 async def test_the_plan_warns_that_a_running_reassignment_shares_the_new_rate(

@@ -149,9 +149,9 @@ class Faults:
                 case Fault.LATE:
                     self._later = asyncio.create_task(_after(LATE_S, lambda: own(*args, **named)))
                 case Fault.GIVEN_UP:
-                    told = await own(*args, **named)
+                    result = await own(*args, **named)
                     return (
-                        told
+                        result
                         if refuse is None or not changes
                         else await refuse(TIMED_OUT, own, *args, **named)
                     )

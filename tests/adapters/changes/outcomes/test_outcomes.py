@@ -110,20 +110,20 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
         with patch.object(gate, "evaluate_evidence", judge):
             applying = operator.apply(plan, typed=plan.confirmation.expected, report=reports.append)
             outcome = await asyncio.wait_for(applying, INTERRUPT_AFTER_S if name in PAUSING else None)
-        told, sentence = outcome.state.value, " ".join((outcome.sentence, *outcome.notes))
+        state, message = outcome.state.value, " ".join((outcome.sentence, *outcome.notes))
     except TimeoutError:
         assert reports[-2].sentence.startswith("Paused: "), reports[-2]
-        told, sentence = "interrupted", reports[-1].sentence
+        state, message = "interrupted", reports[-1].sentence
     except UnknownOutcomeError as error:
-        told, sentence = "unknown", str(error)
+        state, message = "unknown", str(error)
     except (RequestError, GuardError) as error:
-        told, sentence = "refused", str(error)
+        state, message = "refused", str(error)
     except AdapterError as error:
-        told, sentence = "not sent", str(error)
+        state, message = "not sent", str(error)
     finally:
         faults.end()
     truth = faults.truth() + saved_run(plan)
-    return Run(told, sentence, truth == after, truth != before, bool(judged), faults)
+    return Run(state, message, truth == after, truth != before, bool(judged), faults)
 
 
 def wrongs(one: Run) -> Iterator[str]:
@@ -201,8 +201,8 @@ def test_many_faults_at_once(trials: Trials) -> None:
     for _ in range(30):
         at = {step: chance.choice(list(Fault)) for step in range(1, steps + 5) if chance.random() < 0.3}
         ended = trials.one(at)
-        told = ", ".join(f"{kind.name} at {step}" for step, kind in at.items())
-        wrong += [f"{told}: {what}: {ended.sentence}" for what in wrongs(ended)]
+        injected = ", ".join(f"{kind.name} at {step}" for step, kind in at.items())
+        wrong += [f"{injected}: {what}: {ended.sentence}" for what in wrongs(ended)]
     assert not wrong, "\n".join(wrong)
 
 

@@ -36,6 +36,6 @@ def test_a_size_that_nobody_tells_is_not_zero() -> None:
 
 def test_it_says_when_room_on_the_fullest_broker_makes_another_one_fuller() -> None:
     moves, disks = {("orders", 0): (3, 2)}, {1: disk(None, 2048)}
-    told = describe_copy_size(NOW, moves, disks, {1: 3_000, 2: 2_048, 3: 1_024})
-    assert told[1:] == ("Broker 3 will store 3.0 KiB, more than broker 1 does now.",)
+    description = describe_copy_size(NOW, moves, disks, {1: 3_000, 2: 2_048, 3: 1_024})
+    assert description[1:] == ("Broker 3 will store 3.0 KiB, more than broker 1 does now.",)
     assert describe_copy_size(NOW, moves, disks, {1: 9_000, 2: 2_048, 3: 1_024})[1:] == ()

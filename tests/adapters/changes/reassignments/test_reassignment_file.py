@@ -31,15 +31,17 @@ def test_what_kafkas_tool_writes_is_read(tmp_path: Path) -> None:
 def test_the_file_for_the_way_back_is_read_and_its_directories_are_left_to_the_brokers(
     tmp_path: Path,
 ) -> None:
-    told: list[str] = []
+    messages: list[str] = []
     rows = [row(log_dirs=["/data/disk1", "/data/disk2"]), row(partition=1, log_dirs=["any", "any"])]
-    assert read_reassignment_file(written(tmp_path, {"partitions": rows}), told.append)[("orders", 0)] == (
+    assert read_reassignment_file(written(tmp_path, {"partitions": rows}), messages.append)[
+        ("orders", 0)
+    ] == (
         1,
         2,
     )
-    assert [sentence.partition(":")[0] for sentence in told] == ["log_dirs in the file is ignored"]
-    assert read_reassignment_file(written(tmp_path, {"partitions": rows[1:]}), told.append)
-    assert len(told) == 1
+    assert [message.partition(":")[0] for message in messages] == ["log_dirs in the file is ignored"]
+    assert read_reassignment_file(written(tmp_path, {"partitions": rows[1:]}), messages.append)
+    assert len(messages) == 1
 
 
 def test_all_that_generate_prints_is_not_one_document(tmp_path: Path) -> None:

@@ -9,8 +9,8 @@ from ktui.adapters.changes.topics.warnings import create_warnings
 
 def about_min_isr(factor: int, min_isr: int, *, is_strict: bool) -> list[str]:
     spec = CreateTopic("a", 1, factor, {"min.insync.replicas": str(min_isr)})
-    told = create_warnings(spec, TopicDefaults(), (1, 2, 3), is_strict=is_strict)
-    return [sentence for sentence in told if sentence.startswith("min.insync.replicas")]
+    warnings = create_warnings(spec, TopicDefaults(), (1, 2, 3), is_strict=is_strict)
+    return [message for message in warnings if message.startswith("min.insync.replicas")]
 
 
 def test_only_brokers_before_kafka_3_7_could_never_write() -> None:

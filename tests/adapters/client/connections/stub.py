@@ -91,7 +91,7 @@ class Stub:
 
     def keys(self) -> list[int]:
         """The api keys asked for, ApiVersions left out."""
-        return [asked.api_key for asked in self.asked if asked.api_key != API_VERSIONS]
+        return [request.api_key for request in self.asked if request.api_key != API_VERSIONS]
 
     def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.connections += 1
@@ -108,11 +108,11 @@ class Stub:
                 (size,) = struct.unpack(">i", await reader.readexactly(4))
                 frame = await reader.readexactly(size)
                 api_key, version, correlation_id = struct.unpack_from(">hhi", frame)
-                asked = Asked(api_key, version, frame[8:], connection)
-                self.asked.append(asked)
+                request = Asked(api_key, version, frame[8:], connection)
+                self.asked.append(request)
                 if api_key == self.closes_at:
                     return
-                answer = self._answer(asked)
+                answer = self._answer(request)
                 moved = len(frame) + 4 + (0 if answer is None else len(answer) + 8)
                 self.bytes_moved += moved
                 self.bytes_of_logins += moved if api_key == API_VERSIONS else 0

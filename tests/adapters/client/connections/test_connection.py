@@ -56,17 +56,17 @@ async def answers_http(reader: asyncio.StreamReader, writer: asyncio.StreamWrite
 @pytest.fixture
 def silent_name_server(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
     """Lookups of names under `.silent` hang until the test ends."""
-    real, release, asked = socket.getaddrinfo, threading.Event(), list[str]()
+    real, release, lookups = socket.getaddrinfo, threading.Event(), list[str]()
 
     def getaddrinfo(host: str, *args: object, **options: int) -> object:
         if host.endswith(".silent") and not options.get("flags"):
-            asked.append(host)
+            lookups.append(host)
             release.wait()
             raise socket.gaierror(socket.EAI_AGAIN, "Temporary failure in name resolution")
         return real(host, *args, **options)  # type: ignore[arg-type]
 
     monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
-    yield asked
+    yield lookups
     release.set()
 
 
@@ -245,8 +245,8 @@ async def test_an_error_code_for_apiversions() -> None:
 
 
 async def test_requests_and_versions() -> None:
-    def echo(asked: Asked) -> bytes:
-        return b"\0" + asked.tail
+    def echo(request: Asked) -> bytes:
+        return b"\0" + request.tail
 
     stub = Stub(answers={METADATA: echo})
     async with running(stub):

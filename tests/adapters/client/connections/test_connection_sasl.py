@@ -104,8 +104,8 @@ async def test_letters_beyond_ascii_are_tried_as_java_reads_them_too(
     file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
     sent: list[str] = []
 
-    def judge(asked: Asked) -> bytes:
-        sent.append(asked.tail.rpartition(b"\0")[2].decode())
+    def judge(request: Asked) -> bytes:
+        sent.append(request.tail.rpartition(b"\0")[2].decode())
         return verdict(0 if sent[-1] == known else 58, "no such user")
 
     now = [0.0]
@@ -125,9 +125,9 @@ async def test_connections_at_once_find_the_right_reading_with_one_refusal(tmp_p
     file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
     refused: list[bytes] = []
 
-    def judge(asked: Asked) -> bytes:
-        is_known = asked.tail.endswith("SchlÃ¼ssel".encode())
-        refused.extend([] if is_known else [asked.tail])
+    def judge(request: Asked) -> bytes:
+        is_known = request.tail.endswith("SchlÃ¼ssel".encode())
+        refused.extend([] if is_known else [request.tail])
         return verdict(0 if is_known else 58)
 
     connector = ConnectionOpener(read_security(file))
@@ -192,7 +192,7 @@ async def test_closed_right_after_the_login(monkeypatch: pytest.MonkeyPatch) -> 
 
 
 async def test_silent_during_the_login() -> None:
-    node = stub(lambda asked: None)
+    node = stub(lambda request: None)
     async with running(node):
         with pytest.raises(ConnectError) as caught:
             await ConnectionOpener(parse_security(PLAIN, "x")).open(node.address, timeout_s=1)
@@ -300,8 +300,8 @@ async def test_a_refused_token_is_a_refusal(
     """RFC 7628, 3.2.3: the refusal is a challenge first, and an error only after the client's answer to that."""
     monkeypatch.setenv("no_proxy", "127.0.0.1")
 
-    def authenticate(asked: Asked) -> bytes:
-        if asked.tail.endswith(b"\0\0\0\1\x01"):
+    def authenticate(request: Asked) -> bytes:
+        if request.tail.endswith(b"\0\0\0\1\x01"):
             return verdict(58, '{"status":"invalid_token"}')
         return verdict(data=b'{"status":"invalid_token"}')
 

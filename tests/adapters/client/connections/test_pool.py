@@ -67,7 +67,7 @@ async def quorum(pool: BrokerPool, stub: Stub, timeout_s: float = 5) -> bytes:
 async def asked_for(stub: Stub, api_key: int) -> None:
     """Wait until the stub was asked this."""
     async with asyncio.timeout(PATIENCE_S):
-        while not any(asked.api_key == api_key for asked in stub.asked):  # noqa: ASYNC110 - it has no events
+        while not any(request.api_key == api_key for request in stub.asked):  # noqa: ASYNC110 - it has no events
             await asyncio.sleep(0.001)
 
 
@@ -106,7 +106,7 @@ async def test_a_request_that_the_node_does_not_know_is_not_sent() -> None:
 
 async def test_lanes_do_not_wait_for_each_other() -> None:
     stub = answering()
-    stub.answers[DESCRIBE_QUORUM] = lambda asked: None
+    stub.answers[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
         slow = asyncio.ensure_future(quorum(pool, stub))
         await asked_for(stub, DESCRIBE_QUORUM)
@@ -117,7 +117,7 @@ async def test_lanes_do_not_wait_for_each_other() -> None:
 
 async def test_a_time_out_closes_its_lane_only() -> None:
     stub = answering()
-    stub.answers[DESCRIBE_QUORUM] = lambda asked: None
+    stub.answers[DESCRIBE_QUORUM] = lambda request: None
     async with pool_of(stub) as pool:
         read = pool.link(stub.address, Lane.READ, timeout_s=5)
         await ask(read)
@@ -131,7 +131,7 @@ async def test_a_time_out_closes_its_lane_only() -> None:
 
 
 async def test_a_late_answer_is_not_taken_for_the_next() -> None:
-    stub = Stub(answers={METADATA: lambda asked: None})
+    stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
         cancelled = asyncio.ensure_future(ask(link))
@@ -141,11 +141,11 @@ async def test_a_late_answer_is_not_taken_for_the_next() -> None:
             await cancelled
         stub.answers[METADATA] = b"fresh"
         assert await ask(link) == b"fresh"
-        assert [asked.connection for asked in stub.asked if asked.api_key == METADATA] == [1, 2]
+        assert [request.connection for request in stub.asked if request.api_key == METADATA] == [1, 2]
 
 
 async def test_a_busy_lane_says_so_and_the_request_on_it_goes_on() -> None:
-    stub = Stub(answers={METADATA: lambda asked: None})
+    stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         first = asyncio.ensure_future(ask(pool.link(stub.address, Lane.READ, timeout_s=FOR_EVER_S)))
         await asked_for(stub, METADATA)
@@ -158,7 +158,7 @@ async def test_a_busy_lane_says_so_and_the_request_on_it_goes_on() -> None:
 
 async def test_a_broker_that_cannot_read_settings_is_asked_for_them_once() -> None:
     """Each question keeps one of its request handlers, until it has answered or given up."""
-    stub = Stub(answers={METADATA: lambda asked: None})
+    stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub) as pool:
         links = [
             each(Lane.BULK, timeout_s=0.1) for each in (partial(pool.link, stub.address), pool.bootstrap_link)
@@ -343,7 +343,7 @@ async def test_idle_lanes_are_closed() -> None:
 
 
 async def test_a_lane_in_use_is_not_idle() -> None:
-    stub = Stub(answers={METADATA: lambda asked: None})
+    stub = Stub(answers={METADATA: lambda request: None})
     async with pool_of(stub, idle_s=0.02) as pool:
         with pytest.raises(ConnectionLostError, match="no response within"):
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.2))
@@ -377,7 +377,7 @@ async def test_traffic_is_counted_by_lane() -> None:
 
 
 async def test_close_waits_for_no_hung_peer_and_ends_what_waits() -> None:
-    silent = Stub(answers={METADATA: lambda asked: None})
+    silent = Stub(answers={METADATA: lambda request: None})
     hung = Stub(is_hung=True)
     async with pool_of(silent, hung) as pool:
         waiting = [

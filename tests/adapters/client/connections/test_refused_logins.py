@@ -44,8 +44,8 @@ class Cluster:
         self.pool: BrokerPool
 
     def _node(self, number: int) -> Stub:
-        def judge(asked: Asked) -> bytes:
-            if asked.tail.endswith(f"\0{self.password}".encode()) and number not in self.unaware:
+        def judge(request: Asked) -> bytes:
+            if request.tail.endswith(f"\0{self.password}".encode()) and number not in self.unaware:
                 return verdict()
             self.refused.append(number)
             return verdict(58, "no such user or password")
@@ -185,8 +185,8 @@ async def test_a_file_that_cannot_be_read_just_then_is_read_later(tmp_path: Path
 
 async def test_a_login_without_an_answer_may_have_been_refused() -> None:
     """Some directories let a wrong password wait."""
-    asked: list[Asked] = []
-    node = Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: lambda each: asked.append(each)})
+    requests: list[Asked] = []
+    node = Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: lambda each: requests.append(each)})
     now = [0.0]
     async with running(node):
         opener = ConnectionOpener(login("old"), clock=lambda: now[0])
@@ -194,7 +194,7 @@ async def test_a_login_without_an_answer_may_have_been_refused() -> None:
             now[0] += MINUTE
             with pytest.raises(AdapterError):
                 await opener.open(node.address, timeout_s=0.05)
-    assert len(asked) == 3
+    assert len(requests) == 3
 
 
 async def test_controllers_do_not_count_anew() -> None:
@@ -245,7 +245,7 @@ async def test_a_broker_that_hangs_in_a_login_does_not_hold_up_the_others(
 ) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("old", brokers=3)
-    cluster.nodes[0].answers[AUTHENTICATE] = lambda asked: None
+    cluster.nodes[0].answers[AUTHENTICATE] = lambda request: None
     async with cluster.reached_by(login("old")):
         first, *others = (
             asyncio.create_task(cluster.pool.link(node.address, Lane.READ, timeout_s=20).versions())
@@ -259,14 +259,14 @@ async def test_a_broker_that_hangs_in_a_login_does_not_hold_up_the_others(
 async def test_brokers_that_are_slow_to_refuse_refuse_three_times(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(login_limiter, "TURN_TIMEOUT_S", 0.01)
     cluster = Cluster("new", brokers=8)
-    asked: list[Asked] = []
+    requests: list[Asked] = []
     for node in cluster.nodes:
-        node.answers[AUTHENTICATE] = lambda each: asked.append(each)
+        node.answers[AUTHENTICATE] = lambda each: requests.append(each)
     async with cluster.reached_by(login("old")):
         links = [cluster.pool.link(node.address, Lane.READ, timeout_s=0.3) for node in cluster.nodes]
         answers = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
         assert all(isinstance(each, AdapterError) for each in answers)
-    assert len(asked) == 3
+    assert len(requests) == 3
 
 
 async def test_of_many_brokers_few_are_asked_at_once_while_some_refuse() -> None:
@@ -280,10 +280,10 @@ async def test_of_many_brokers_few_are_asked_at_once_while_some_refuse() -> None
 
 async def test_a_secret_that_takes_long_to_read_is_waited_for_and_the_old_one_not_sent() -> None:
     """A program may ask somebody for it."""
-    is_told = threading.Event()
+    reported = threading.Event()
 
     def read() -> Security:
-        is_told.wait(20)
+        reported.wait(20)
         return login("new")
 
     cluster = Cluster("new", brokers=2)
@@ -293,7 +293,7 @@ async def test_a_secret_that_takes_long_to_read_is_waited_for_and_the_old_one_no
         link = cluster.pool.link(cluster.nodes[0].address, Lane.READ, timeout_s=0.3, is_urgent=True)
         with pytest.raises(ConnectError, match="still being reloaded"):
             await link.versions()
-        is_told.set()
+        reported.set()
         assert all(await cluster.want())
         assert len(cluster.refused) == 1
 

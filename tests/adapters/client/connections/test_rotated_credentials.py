@@ -66,7 +66,7 @@ async def test_a_truststore_is_reloaded_after_a_pause_or_on_request(
 
 
 async def test_only_a_new_token_file_ends_the_wait_after_the_last_rejection(tmp_path: Path) -> None:
-    token, node = tmp_path / "token", stub(lambda asked: verdict(0 if b"renewed" in asked.tail else 58))
+    token, node = tmp_path / "token", stub(lambda request: verdict(0 if b"renewed" in request.tail else 58))
     token.write_text("expired")
     client = Client(oauth(token.as_uri()))
     async with running(node):

@@ -35,22 +35,22 @@ async def test_versions_and_features(version: int) -> None:
             ],
         },
     )
-    told = await api_versions(link)
-    assert told.ranges == {3: VersionRange(0, 12)}
-    assert told.supported_features == {"metadata.version": VersionRange(1, 33)}
-    assert (told.finalized_features, told.finalized_epoch) == ({"metadata.version": 30}, 7)
+    response = await api_versions(link)
+    assert response.ranges == {3: VersionRange(0, 12)}
+    assert response.supported_features == {"metadata.version": VersionRange(1, 33)}
+    assert (response.finalized_features, response.finalized_epoch) == ({"metadata.version": 30}, 7)
     assert link.sent[0].read().client_software_name == "kafka-ktui"
 
 
 async def test_finalized_features_mean_nothing_without_an_epoch() -> None:
     features = [{"name": "metadata.version", "min_version_level": 30, "max_version_level": 30}]
-    told = await api_versions(scripted(18, 3, {"api_keys": KEYS, "finalized_features": features}))
-    assert (told.finalized_features, told.finalized_epoch) == ({}, None)
+    response = await api_versions(scripted(18, 3, {"api_keys": KEYS, "finalized_features": features}))
+    assert (response.finalized_features, response.finalized_epoch) == ({}, None)
 
 
 async def test_old_nodes_tell_versions_only() -> None:
-    told = await api_versions(scripted(18, 2, {"api_keys": KEYS}))
-    assert (told.ranges, told.finalized_features) == ({3: VersionRange(0, 12)}, {})
+    response = await api_versions(scripted(18, 2, {"api_keys": KEYS}))
+    assert (response.ranges, response.finalized_features) == ({3: VersionRange(0, 12)}, {})
 
 
 BROKERS = [
@@ -61,34 +61,37 @@ BROKERS = [
 
 async def test_fenced_brokers_are_told_where_the_broker_can() -> None:
     described = [BROKERS[0], BROKERS[1] | {"is_fenced": True}]
-    told = await describe_cluster(scripted(60, 2, {"cluster_id": "c", "brokers": described}))
-    assert told.brokers == (DescribedBroker(1, "one", 9092, None), DescribedBroker(2, "two", 9093, "r", True))
-    assert (told.cluster_id, told.tells_fenced, told.operations) == ("c", True, None)
+    response = await describe_cluster(scripted(60, 2, {"cluster_id": "c", "brokers": described}))
+    assert response.brokers == (
+        DescribedBroker(1, "one", 9092, None),
+        DescribedBroker(2, "two", 9093, "r", True),
+    )
+    assert (response.cluster_id, response.tells_fenced, response.operations) == ("c", True, None)
 
 
 @pytest.mark.parametrize("version", [0, 1])
 async def test_older_brokers_do_not_tell_of_fenced_ones(version: int) -> None:
-    rights = {"cluster_authorized_operations": 1 << 8}
-    link = scripted(60, version, {"cluster_id": "c", "brokers": BROKERS, **rights})
-    told = await describe_cluster(link, include_operations=True)
-    assert [broker.id for broker in told.brokers] == [1, 2]
-    assert (told.tells_fenced, told.operations) == (False, {AclOperation.DESCRIBE})
+    permissions = {"cluster_authorized_operations": 1 << 8}
+    link = scripted(60, version, {"cluster_id": "c", "brokers": BROKERS, **permissions})
+    response = await describe_cluster(link, include_operations=True)
+    assert [broker.id for broker in response.brokers] == [1, 2]
+    assert (response.tells_fenced, response.operations) == (False, {AclOperation.DESCRIBE})
 
 
 @pytest.mark.parametrize("version", [1, 2])
 async def test_a_controller_tells_its_cluster_to_who_may_alter_it(version: int) -> None:
-    told = {"cluster_id": "c", "brokers": [], "endpoint_type": 2}
-    assert await read_controller_cluster_id(scripted(60, version, told)) == "c"
-    refused = told | {"cluster_id": "", "error_code": 31}
+    response = {"cluster_id": "c", "brokers": [], "endpoint_type": 2}
+    assert await read_controller_cluster_id(scripted(60, version, response)) == "c"
+    refused = response | {"cluster_id": "", "error_code": 31}
     assert await read_controller_cluster_id(scripted(60, version, refused)) is None
     assert await read_controller_cluster_id(ScriptedLink({3: VersionRange(0, 9)}, [])) is None
 
 
 async def test_brokers_before_2_8_tell_by_metadata() -> None:
     link = ScriptedLink({3: VersionRange(0, 9)}, [answer(9, [])])
-    told = await describe_cluster(link)
-    assert told.brokers == (DescribedBroker(1, "one", 9092, None), DescribedBroker(2, "two", 9092, "r2"))
-    assert told.cluster_id == "cluster"
+    response = await describe_cluster(link)
+    assert response.brokers == (DescribedBroker(1, "one", 9092, None), DescribedBroker(2, "two", 9092, "r2"))
+    assert response.cluster_id == "cluster"
     assert link.sent[0].read().topics == ()
 
 
@@ -100,7 +103,7 @@ def quorum_answer(version: int, **partition: Any) -> dict[str, Any]:
         leader |= {"last_caught_up_timestamp": 10_000, "last_fetch_timestamp": 10_000}
         follower |= {"last_caught_up_timestamp": 9_500, "last_fetch_timestamp": 9_900}
         lost |= {"last_caught_up_timestamp": -1, "last_fetch_timestamp": -1}
-    told = {
+    fields = {
         "leader_id": 101,
         "leader_epoch": 9,
         "high_watermark": 48,
@@ -108,7 +111,7 @@ def quorum_answer(version: int, **partition: Any) -> dict[str, Any]:
         "observers": [{**follower, "replica_id": 1, "log_end_offset": 50}],
     }
     answer: dict[str, Any] = {
-        "topics": [{"topic_name": "__cluster_metadata", "partitions": [told | partition]}]
+        "topics": [{"topic_name": "__cluster_metadata", "partitions": [fields | partition]}]
     }
     if version >= 2:
         answer["nodes"] = [{"node_id": 101, "listeners": [{"name": "C", "host": "::1", "port": 9093}]}]
@@ -118,8 +121,8 @@ def quorum_answer(version: int, **partition: Any) -> dict[str, Any]:
 @pytest.mark.parametrize("version", [0, 1, 2])
 async def test_the_quorum(version: int) -> None:
     link = scripted(55, version, quorum_answer(version))
-    told = await describe_quorum(link)
-    quorum = told.quorum
+    response = await describe_quorum(link)
+    quorum = response.quorum
     assert (quorum.leader_id, quorum.leader_epoch, quorum.high_watermark) == (101, 9, 48)
     assert [(v.id, v.log_end_offset, v.lag_records) for v in quorum.voters] == [
         (101, 50, 0),
@@ -129,10 +132,10 @@ async def test_the_quorum(version: int) -> None:
     ages = [v.caught_up_age_s for v in quorum.voters]
     assert ages == ([0, 0.5, None] if version else [None, None, None])
     assert [(o.id, o.lag_records) for o in quorum.observers] == [(1, 0)]
-    assert told.listeners == ({101: {"C": Address("::1", 9093)}} if version == 2 else {})
+    assert response.listeners == ({101: {"C": Address("::1", 9093)}} if version == 2 else {})
     assert [v.endpoint for v in quorum.voters] == (["[::1]:9093", None, None] if version == 2 else [None] * 3)
-    asked = link.sent[0].read().topics
-    assert [(topic.topic_name, [p.partition_index for p in topic.partitions]) for topic in asked] == [
+    requested = link.sent[0].read().topics
+    assert [(topic.topic_name, [p.partition_index for p in topic.partitions]) for topic in requested] == [
         ("__cluster_metadata", [0])
     ]
 

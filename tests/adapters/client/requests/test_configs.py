@@ -31,41 +31,45 @@ async def test_many_topics_come_in_batches_with_their_refusals() -> None:
         {"results": [of_topic("c", error=3)]},
     ]
     link = scripted(32, 4, *answers)
-    told = await describe_topic_configs(link, ["a", "b", "c"], ["min.insync.replicas"], batch=2)
-    value = told["a"]["min.insync.replicas"]  # type: ignore[index]
+    results = await describe_topic_configs(link, ["a", "b", "c"], ["min.insync.replicas"], batch=2)
+    value = results["a"]["min.insync.replicas"]  # type: ignore[index]
     assert (value.value, value.source, value.type) == ("2", ConfigSource.TOPIC, ConfigType.INT)
-    denied, gone = told["b"], told["c"]
+    denied, gone = results["b"], results["c"]
     assert isinstance(denied, AuthorizationError)
     assert str(denied) == "needs DescribeConfigs on topic b"
     assert isinstance(gone, RequestError)
     assert gone.code == 3
-    asked = [[(r.resource_type, r.resource_name) for r in one.read().resources] for one in link.sent]
-    assert asked == [[(2, "a"), (2, "b")], [(2, "c")]]
+    requested = [[(r.resource_type, r.resource_name) for r in one.read().resources] for one in link.sent]
+    assert requested == [[(2, "a"), (2, "b")], [(2, "c")]]
     assert link.sent[0].read().resources[0].configuration_keys == ("min.insync.replicas",)
 
 
 async def test_everything_of_one_topic() -> None:
     documented = MIN_ISR | {"documentation": "How many."}
     link = scripted(32, 3, {"results": [of_topic("a", documented, PASSWORD)]})
-    told = await describe_topic_configs_all(link, "a", include_documentation=True)
-    assert told["min.insync.replicas"].documentation == "How many."
-    assert (told["p"].value, told["p"].is_sensitive, told["p"].is_read_only) == (None, True, True)
-    assert (told["p"].source, told["p"].type) == (ConfigSource.STATIC, ConfigType.PASSWORD)
+    configs = await describe_topic_configs_all(link, "a", include_documentation=True)
+    assert configs["min.insync.replicas"].documentation == "How many."
+    assert (configs["p"].value, configs["p"].is_sensitive, configs["p"].is_read_only) == (None, True, True)
+    assert (configs["p"].source, configs["p"].type) == (ConfigSource.STATIC, ConfigType.PASSWORD)
     request = link.sent[0].read()
     assert (request.resources[0].configuration_keys, request.include_documentation) == (None, True)
 
 
 async def test_brokers_before_2_6_tell_no_types() -> None:
     old = {"name": "k", "value": "v", "config_source": 5}
-    told = await describe_topic_configs_all(scripted(32, 2, {"results": [of_topic("a", old)]}), "a")
-    assert (told["k"].type, told["k"].documentation, told["k"].source) == (None, None, ConfigSource.DEFAULT)
+    configs = await describe_topic_configs_all(scripted(32, 2, {"results": [of_topic("a", old)]}), "a")
+    assert (configs["k"].type, configs["k"].documentation, configs["k"].source) == (
+        None,
+        None,
+        ConfigSource.DEFAULT,
+    )
 
 
 async def test_sources_of_the_future() -> None:
-    told = await describe_topic_configs_all(
+    configs = await describe_topic_configs_all(
         scripted(32, 4, {"results": [of_topic("a", MIN_ISR | {"config_source": 99, "config_type": 99})]}), "a"
     )
-    value = told["min.insync.replicas"]
+    value = configs["min.insync.replicas"]
     assert (value.source, value.type) == (ConfigSource.UNKNOWN, None)
 
 

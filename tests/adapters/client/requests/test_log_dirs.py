@@ -40,9 +40,9 @@ async def test_sizes_by_topic_and_partition(version: int) -> None:
         ]
     }
     link = scripted(35, version, answer)
-    told = await describe_log_dirs(link)
-    assert told.replica_bytes == {"t": {0: 10, 1: 5, 2: 2**40}, "u": {0: 7}}
-    assert [(d.path, d.error) for d in told.directories] == [
+    reply = await describe_log_dirs(link)
+    assert reply.replica_bytes == {"t": {0: 10, 1: 5, 2: 2**40}, "u": {0: 7}}
+    assert [(d.path, d.error) for d in reply.directories] == [
         ("/a", None),
         ("/b", None),
         ("/bad", "the log directory had a disk error"),
@@ -52,16 +52,16 @@ async def test_sizes_by_topic_and_partition(version: int) -> None:
 
 async def test_volumes_are_told_from_version_4_on() -> None:
     volumes = directory("/a", {}, total_bytes=100, usable_bytes=40)
-    (told,) = (await describe_log_dirs(scripted(35, 4, {"results": [volumes]}))).directories
-    assert (told.total_bytes, told.usable_bytes, told.is_cordoned) == (100, 40, False)
+    (usage,) = (await describe_log_dirs(scripted(35, 4, {"results": [volumes]}))).directories
+    assert (usage.total_bytes, usage.usable_bytes, usage.is_cordoned) == (100, 40, False)
     unknown = directory("/a", {}, total_bytes=-1, usable_bytes=-1, is_cordoned=True)
-    (told,) = (await describe_log_dirs(scripted(35, 5, {"results": [unknown]}))).directories
-    assert (told.total_bytes, told.usable_bytes, told.is_cordoned) == (None, None, True)
+    (usage,) = (await describe_log_dirs(scripted(35, 5, {"results": [unknown]}))).directories
+    assert (usage.total_bytes, usage.usable_bytes, usage.is_cordoned) == (None, None, True)
     odd = directory("/a", {}, total_bytes=6_654, usable_bytes=32 << 30)
-    (told,) = (await describe_log_dirs(scripted(35, 4, {"results": [odd]}))).directories
-    assert (told.total_bytes, told.usable_bytes) == (None, 32 << 30)
-    (told,) = (await describe_log_dirs(scripted(35, 3, {"results": [directory("/a", {})]}))).directories
-    assert (told.total_bytes, told.usable_bytes) == (None, None)
+    (usage,) = (await describe_log_dirs(scripted(35, 4, {"results": [odd]}))).directories
+    assert (usage.total_bytes, usage.usable_bytes) == (None, 32 << 30)
+    (usage,) = (await describe_log_dirs(scripted(35, 3, {"results": [directory("/a", {})]}))).directories
+    assert (usage.total_bytes, usage.usable_bytes) == (None, None)
 
 
 @pytest.mark.parametrize(
@@ -92,7 +92,7 @@ def test_broken_answers_are_refused_or_read_as_kio_reads_them(version: int) -> N
         broken = bytearray(data)
         broken[rng.randrange(len(broken))] ^= 1 << rng.randrange(8)
         try:
-            told = decoded(bytes(broken), version)
+            result = decoded(bytes(broken), version)
             oracle, _ = entity_reader(load_response_schema(35, version))(bytes(broken), 0)
         except (ProtocolError, RequestError, ValueError):
             continue
@@ -102,4 +102,4 @@ def test_broken_answers_are_refused_or_read_as_kio_reads_them(version: int) -> N
                 sizes = {p.partition_index: p.partition_size for p in topic.partitions if not p.is_future_key}
                 if sizes:
                     expected.setdefault(topic.name, {}).update(sizes)
-        assert told.replica_bytes == expected
+        assert result.replica_bytes == expected

@@ -46,11 +46,11 @@ async def test_the_log(version: int) -> None:
     log = await fetched(link)
     assert (log.records, log.high_watermark, log.log_start) == (RECORDS, 80, 7)
     assert (log.snapshot, log.diverging, log.leader.id) == (None, None, None)
-    asked = link.sent[0].read()
-    (topic,) = asked.topics
+    request = link.sent[0].read()
+    (topic,) = request.topics
     (partition,) = topic.partitions
-    assert (asked.cluster_id, asked.min_bytes, asked.max_wait.total_seconds()) == ("a-cluster", 1, 0.5)
-    assert getattr(asked, "replica_id", NO_NODE_ID) == NO_NODE_ID
+    assert (request.cluster_id, request.min_bytes, request.max_wait.total_seconds()) == ("a-cluster", 1, 0.5)
+    assert getattr(request, "replica_id", NO_NODE_ID) == NO_NODE_ID
     assert topic.topic_id.int == 1
     assert (partition.fetch_offset, partition.last_fetched_epoch, partition.current_leader_epoch) == (
         70,
@@ -62,13 +62,13 @@ async def test_the_log(version: int) -> None:
 
 @pytest.mark.parametrize("version", FETCH.versions)
 async def test_where_to_read_on(version: int) -> None:
-    told = {
+    fields = {
         "current_leader": {"leader_id": 101, "leader_epoch": 5},
         "snapshot_id": {"end_offset": 500, "epoch": 4},
         "diverging_epoch": {"end_offset": 20, "epoch": 2},
         "records": None,
     }
-    log = await fetched(scripted(ApiKey.FETCH, version, log_answer(**told)), cluster_id=None)
+    log = await fetched(scripted(ApiKey.FETCH, version, log_answer(**fields)), cluster_id=None)
     assert (log.snapshot, log.diverging) == (SnapshotId(500, 4), SnapshotId(20, 2))
     assert log.leader == Leader(101, 5, {})
     assert not log.records
@@ -81,11 +81,11 @@ async def test_a_snapshot(version: int) -> None:
         "current_leader": {"leader_id": 101, "leader_epoch": 5},
     }  # fmt: skip
     link = scripted(ApiKey.FETCH_SNAPSHOT, version, {"topics": [{"partitions": [part]}]})
-    told = await sliced(link)
-    assert (told.size, told.position, told.records) == (20_000, 90, RECORDS)
-    asked = link.sent[0].read()
-    (partition,) = asked.topics[0].partitions
-    assert (asked.topics[0].name, asked.replica_id, partition.position) == (
+    result = await sliced(link)
+    assert (result.size, result.position, result.records) == (20_000, 90, RECORDS)
+    request = link.sent[0].read()
+    (partition,) = request.topics[0].partitions
+    assert (request.topics[0].name, request.replica_id, partition.position) == (
         "__cluster_metadata",
         NO_NODE_ID,
         90,

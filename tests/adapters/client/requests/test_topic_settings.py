@@ -57,32 +57,32 @@ async def test_all_that_kio_reads_is_told(version: int) -> None:
     rng = random.Random(version)
     topics = set_at_random(rng, 300)
     link = scripted(32, version, {"results": topics})
-    told = await fetch_topic_settings(link, [topic["resource_name"] for topic in topics], TOPIC_NAMES)
-    asked = link.sent[0].read()
-    assert [one.resource_name for one in asked.resources] == [topic["resource_name"] for topic in topics]
-    assert {(one.resource_type, one.configuration_keys) for one in asked.resources} == {(2, TOPIC_NAMES)}
+    results = await fetch_topic_settings(link, [topic["resource_name"] for topic in topics], TOPIC_NAMES)
+    request = link.sent[0].read()
+    assert [one.resource_name for one in request.resources] == [topic["resource_name"] for topic in topics]
+    assert {(one.resource_type, one.configuration_keys) for one in request.resources} == {(2, TOPIC_NAMES)}
     answer, _ = entity_reader(load_response_schema(32, version))(
         response(32, version, {"results": topics}), 0
     )
     for one in answer.results:
         if one.error_code:
-            assert told.refusals[one.resource_name].code == one.error_code
-            assert one.resource_name not in told.settings
+            assert results.refusals[one.resource_name].code == one.error_code
+            assert one.resource_name not in results.settings
         else:
             min_isr, kept_ms, kept_bytes, policy = (value.value for value in one.configs)
             expected = TopicSettings(number(min_isr), number(kept_ms), number(kept_bytes), policy)
-            assert told.settings[one.resource_name] == expected
+            assert results.settings[one.resource_name] == expected
 
 
 async def test_refusals_say_why() -> None:
-    told = await fetch_topic_settings(
+    results = await fetch_topic_settings(
         scripted(32, 4, {"results": [of_topic("secret", error=29), of_topic("gone", error=3)]}),
         ["secret"],
         ["k"],
     )
-    assert isinstance(told.refusals["secret"], AuthorizationError)
-    assert str(told.refusals["secret"]) == "needs DescribeConfigs on topic secret"
-    assert isinstance(told.refusals["gone"], RequestError)
+    assert isinstance(results.refusals["secret"], AuthorizationError)
+    assert str(results.refusals["secret"]) == "needs DescribeConfigs on topic secret"
+    assert isinstance(results.refusals["gone"], RequestError)
 
 
 async def test_a_server_that_does_not_know_the_question() -> None:

@@ -37,8 +37,8 @@ async def test_each_topic_has_its_own_outcome() -> None:
         NewTopic("b"),
         NewTopic("c", None, None, {}, {0: [1, 2], 1: [2, 3]}),
     ]
-    told = await create_topics(link, topics, validate_only=False, timeout_s=2.5)
-    a, b, c = (told[name] for name in "abc")
+    results = await create_topics(link, topics, validate_only=False, timeout_s=2.5)
+    a, b, c = (results[name] for name in "abc")
     assert (a.code, a.topic_id, a.partitions, a.replication_factor, a.throttled_s) == (
         0,
         ID.bytes,
@@ -65,8 +65,8 @@ async def test_each_topic_has_its_own_outcome() -> None:
 
 async def test_a_dry_run_has_no_id() -> None:
     link = scripted(19, 7, {"topics": [{"name": "a", "topic_id": ID, "configs": []}]})
-    told = await create_topics(link, [NewTopic("a", 1, 1)], validate_only=True, timeout_s=1)
-    assert told["a"].topic_id is None
+    results = await create_topics(link, [NewTopic("a", 1, 1)], validate_only=True, timeout_s=1)
+    assert results["a"].topic_id is None
     assert link.sent[0].read().validate_only is True
 
 
@@ -74,8 +74,8 @@ async def test_numbers_left_to_the_cluster_need_a_cluster_that_chooses() -> None
     with pytest.raises(NotSupportedError):
         await create_topics(scripted(19, 3), [NewTopic("a")], validate_only=False, timeout_s=1)
     link = scripted(19, 3, {"topics": [{"name": "a"}]})
-    told = await create_topics(link, [NewTopic("a", 1, 1)], validate_only=False, timeout_s=1)
-    assert (told["a"].code, told["a"].partitions) == (0, None)
+    results = await create_topics(link, [NewTopic("a", 1, 1)], validate_only=False, timeout_s=1)
+    assert (results["a"].code, results["a"].partitions) == (0, None)
 
 
 async def test_deletion_by_id_and_by_name() -> None:
@@ -86,9 +86,9 @@ async def test_deletion_by_id_and_by_name() -> None:
         {"name": "c", "topic_id": other, "error_code": 100},
     ]
     link = scripted(20, 6, {"responses": results})
-    asked = [TopicToDelete("a", ID.bytes), TopicToDelete("b"), TopicToDelete("c", other.bytes)]
-    told = await delete_topics(link, asked, timeout_s=1)
-    assert [(name, o.code, o.code_name) for name, o in told.items()] == [
+    requested = [TopicToDelete("a", ID.bytes), TopicToDelete("b"), TopicToDelete("c", other.bytes)]
+    outcomes = await delete_topics(link, requested, timeout_s=1)
+    assert [(name, o.code, o.code_name) for name, o in outcomes.items()] == [
         ("a", 0, "NONE"),
         ("b", 73, "TOPIC_DELETION_DISABLED"),
         ("c", 100, "UNKNOWN_TOPIC_ID"),
@@ -99,8 +99,8 @@ async def test_deletion_by_id_and_by_name() -> None:
 
 async def test_old_servers_delete_by_name_only() -> None:
     link = scripted(20, 4, {"responses": [{"name": "a"}]})
-    (told,) = (await delete_topics(link, [TopicToDelete("a")], timeout_s=1)).values()
-    assert (told.code, told.message) == (0, None)
+    (result,) = (await delete_topics(link, [TopicToDelete("a")], timeout_s=1)).values()
+    assert (result.code, result.message) == (0, None)
     assert link.sent[0].read().topic_names == ("a",)
     with pytest.raises(NotSupportedError):
         await delete_topics(scripted(20, 5), [TopicToDelete("a", ID.bytes)], timeout_s=1)
@@ -126,9 +126,13 @@ async def test_eligible_leaders_page_by_page() -> None:
     link = scripted(
         75, 0, {"topics": [first], "next_cursor": cursor}, {"topics": [first | {"partitions": [lost]}]}
     )
-    told = await describe_topic_partitions(link, "t")
-    assert (told.id, told.is_internal, told.operations) == (ID.bytes, True, {AclOperation.DESCRIBE})
-    assert [(p.index, p.leader, p.eligible, p.error_code) for p in told.partitions] == [
+    response = await describe_topic_partitions(link, "t")
+    assert (response.id, response.is_internal, response.operations) == (
+        ID.bytes,
+        True,
+        {AclOperation.DESCRIBE},
+    )
+    assert [(p.index, p.leader, p.eligible, p.error_code) for p in response.partitions] == [
         (0, 1, None, 0),
         (1, -1, (2,), 5),
     ]
@@ -167,11 +171,11 @@ async def test_a_topic_that_is_not_there_or_may_not_be_seen() -> None:
 
 @pytest.mark.parametrize("version", [1, 2, 5, 6, 11])
 async def test_offsets(version: int) -> None:
-    told_partitions = [{"partition_index": 0, "offset": 42}, {"partition_index": 1, "error_code": 6}]
-    link = scripted(2, version, {"topics": [{"name": "t", "partitions": told_partitions}]})
-    told = await list_offsets(link, {"t": [0, 1]}, OffsetSpec.EARLIEST)
-    assert told["t"][0] == 42
-    refused = told["t"][1]
+    response_partitions = [{"partition_index": 0, "offset": 42}, {"partition_index": 1, "error_code": 6}]
+    link = scripted(2, version, {"topics": [{"name": "t", "partitions": response_partitions}]})
+    results = await list_offsets(link, {"t": [0, 1]}, OffsetSpec.EARLIEST)
+    assert results["t"][0] == 42
+    refused = results["t"][1]
     assert isinstance(refused, RequestError)
     assert refused.name == "NOT_LEADER_OR_FOLLOWER"
     sent = link.sent[0].read()

@@ -21,15 +21,15 @@ AT = datetime(2026, 1, 31, 12, tzinfo=UTC)
 
 
 async def test_producers_of_two_partitions() -> None:
-    told = {
+    fields = {
         "producer_id": 7,
         "producer_epoch": 2,
         "last_sequence": 4,
         "last_timestamp": 1_000,
         "coordinator_epoch": 3,
     }
-    open_one = {**told, "current_txn_start_offset": 12}
-    idle = {**told, "producer_id": 8, "current_txn_start_offset": -1}
+    open_one = {**fields, "current_txn_start_offset": 12}
+    idle = {**fields, "producer_id": 8, "current_txn_start_offset": -1}
     parts = [
         {"partition_index": 0, "active_producers": [open_one, idle]},
         {"partition_index": 1, "error_code": 29, "active_producers": []},

@@ -15,12 +15,12 @@ GIB = 1024**3
 
 def full_in(free_at: Callable[[float], float], seconds: float, every_s: float = 30.0) -> float | None:
     """What is known after so long of a disk that was looked at all the time."""
-    growth, at, told = DiskGrowth(), 0.0, None
+    growth, at, forecast = DiskGrowth(), 0.0, None
     while at <= seconds:
-        (told,) = growth.forecast(1, [LogDirUsage("/a", None, 1_000 * GIB, int(free_at(at) * GIB))], at)
+        (forecast,) = growth.forecast(1, [LogDirUsage("/a", None, 1_000 * GIB, int(free_at(at) * GIB))], at)
         at += every_s
-    assert told is not None
-    return told.full_in_s
+    assert forecast is not None
+    return forecast.full_in_s
 
 
 def test_a_disk_that_fills_up_steadily() -> None:
@@ -52,4 +52,4 @@ def test_little_is_remembered_and_a_clock_that_is_set_back_begins_anew() -> None
         growth.forecast(1, [LogDirUsage("/a", None, 100, 50)], at)
     assert len(growth._samples[1]["/a"]) <= WINDOW_S / SAMPLE_INTERVAL_S + 1
     growth.forecast(1, [LogDirUsage("/b", None, 100, 50)], 10.0)
-    assert {path: len(looks) for path, looks in growth._samples[1].items()} == {"/b": 1}
+    assert {path: len(samples) for path, samples in growth._samples[1].items()} == {"/b": 1}

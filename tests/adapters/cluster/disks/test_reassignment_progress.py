@@ -31,11 +31,11 @@ class Moves:
         for _ in range(int(seconds // 60)):
             self.at += 60
             copied = int(self.at) * grows
-            told = {1: {0: 5, 1: 7 + int(self.at)}, 4: {1: copied}}
+            reported = {1: {0: 5, 1: 7 + int(self.at)}, 4: {1: copied}}
             self.reducer.apply(
                 [
                     LogDirsObserved(stamp(self.at), broker, (), {"orders": sizes})
-                    for broker, sizes in told.items()
+                    for broker, sizes in reported.items()
                     if broker != silent
                 ]
             )

@@ -74,8 +74,10 @@ def test_a_missing_broker_that_stops_nobody_is_amber():
 
 def test_what_no_broker_explains_is_told_by_topic():
     seen = snapshot(topic("orders", 3, isr=(1,)), topic("late", isr=(1, 2), min_isr=1), only_copy_on(2))
-    told = [(problem.kind, problem.about.topic, problem.severity) for problem in look(seen).counted_problems]
-    assert told == [
+    problems = [
+        (problem.kind, problem.about.topic, problem.severity) for problem in look(seen).counted_problems
+    ]
+    assert problems == [
         (ProblemKind.UNDER_MIN_ISR, "orders", Severity.RED),
         (ProblemKind.PARTITIONS_OFFLINE, "audit", Severity.RED),
         (ProblemKind.UNDER_REPLICATED, "late", Severity.AMBER),
@@ -117,8 +119,8 @@ def test_disks():
         3: (LogDirUsage("/d", "KafkaStorageException", None, None),),
     }
     seen = replace(snapshot(topic("well")), sizes=DiskSizes(1, {}, brokers))
-    told = {problem.key: (problem.severity, problem.effect.used) for problem in look(seen).problems}
-    assert told == {
+    problems = {problem.key: (problem.severity, problem.effect.used) for problem in look(seen).problems}
+    assert problems == {
         "disk-full:1:/e": (Severity.AMBER, 0.4),
         "disk-full:2:/b": (Severity.AMBER, 0.9),
         "disk-full:2:/c": (Severity.RED, 0.97),

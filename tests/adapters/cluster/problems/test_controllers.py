@@ -30,16 +30,16 @@ def asked(controller: int, since: float | None = None, *, answers: bool | None =
     return ControllerProbe(controller, f"c:{controller}", answers, since, reason)
 
 
-def snapshot(*said: ControllerProbe, **fields: object) -> ClusterSnapshot:
+def snapshot(*probes: ControllerProbe, **fields: object) -> ClusterSnapshot:
     brokers = tuple(map(broker, (1, 2, 3)))
     made = ClusterSnapshot(
-        mode=Mode.KRAFT, brokers=brokers, is_loaded=True, brokers_loaded=True, controllers=said
+        mode=Mode.KRAFT, brokers=brokers, is_loaded=True, brokers_loaded=True, controllers=probes
     )
     return replace(made, **fields)  # type: ignore[arg-type]
 
 
-def leaderless(*said: ControllerProbe, **fields: object) -> ClusterSnapshot:
-    return snapshot(*said, has_no_controller=True, controller_reason="no quorum leader", **fields)
+def leaderless(*probes: ControllerProbe, **fields: object) -> ClusterSnapshot:
+    return snapshot(*probes, has_no_controller=True, controller_reason="no quorum leader", **fields)
 
 
 def led(*behind: int, voters: Sequence[int] = (101, 102, 103)) -> Quorum:
@@ -106,8 +106,8 @@ def test_that_there_is_no_controller_is_known():
 
 @pytest.mark.parametrize(("voters", "may_fail"), [((101, 102, 103), 0), ((101, 102, 103, 104, 105), 1)])
 def test_a_silent_voter_is_amber_and_says_how_many_more_may_fail(voters: Sequence[int], may_fail: int):
-    said = (asked(101, answers=True), asked(102, 910.0))
-    seen = snapshot(*said, controller=Controller(101, 7, "quorum"), quorum=led(102, voters=voters))
+    probes = (asked(101, answers=True), asked(102, 910.0))
+    seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102, voters=voters))
     (problem,) = look(seen).problems
     assert (problem.key, problem.severity) == ("controller-missing:102", Severity.AMBER)
     assert (problem.since, problem.reason, problem.next) == (
@@ -126,8 +126,8 @@ def test_a_lost_majority_is_reported_before_the_leader_resigns(responds: bool, m
 
 
 def test_a_voter_that_answers_and_lacks_the_log_is_looked_at_not_started():
-    said = (asked(101, answers=True), asked(102, answers=True))
-    seen = snapshot(*said, controller=Controller(101, 7, "quorum"), quorum=led(102))
+    probes = (asked(101, answers=True), asked(102, answers=True))
+    seen = snapshot(*probes, controller=Controller(101, 7, "quorum"), quorum=led(102))
     (problem,) = look(seen).problems
     assert (problem.key, problem.next) == ("controller-missing:102", SuggestedAction.LOOK)
 
@@ -142,9 +142,9 @@ def test_a_node_that_is_broker_and_controller_is_one_problem():
         replace(broker(each), state=BrokerState.MISSING if each == 2 else BrokerState.UP)
         for each in (1, 2, 3)
     )
-    said = (asked(1, answers=True), asked(2, 910.0))
+    probes = (asked(1, answers=True), asked(2, 910.0))
     controller = Controller(1, 7, "quorum")
-    view = look(snapshot(*said, brokers=brokers, controller=controller, quorum=led(2, voters=(1, 2, 3))))
+    view = look(snapshot(*probes, brokers=brokers, controller=controller, quorum=led(2, voters=(1, 2, 3))))
     assert [problem.key for problem in view.counted_problems] == ["broker-missing:2"]
     assert view.by_key["controller-missing:2"].explained_by == "broker-missing:2"
 

@@ -26,8 +26,8 @@ def test_a_healthy_cluster_has_none() -> None:
 
 def test_a_topic_with_one_copy_is_told_where_there_are_other_brokers() -> None:
     alone = topic("audit", [partition(0, (2,))])
-    (told,) = notes(kraft([alone, topic("orders")]))
-    assert (told.key, problem_title(told), told.next) == (
+    (note,) = notes(kraft([alone, topic("orders")]))
+    assert (note.key, problem_title(note), note.next) == (
         "one-copy:audit",
         "audit has only one replica",
         SuggestedAction.REASSIGN,
@@ -36,15 +36,15 @@ def test_a_topic_with_one_copy_is_told_where_there_are_other_brokers() -> None:
 
 
 def test_the_first_fifty_topics_are_named_and_the_others_are_one() -> None:
-    told = notes(kraft([topic(f"t{number:03}", [partition(0, (2,))]) for number in range(600)]))
-    assert [problem.about.topic for problem in told[:50]] == [f"t{number:03}" for number in range(50)]
-    assert [problem_title(problem) for problem in told[50:]] == ["550 more topics have only one replica"]
+    reported = notes(kraft([topic(f"t{number:03}", [partition(0, (2,))]) for number in range(600)]))
+    assert [problem.about.topic for problem in reported[:50]] == [f"t{number:03}" for number in range(50)]
+    assert [problem_title(problem) for problem in reported[50:]] == ["550 more topics have only one replica"]
 
 
 def test_brokers_of_several_releases() -> None:
     brokers = (broker(1), broker(2, version="4.3"), broker(3), broker(4, BrokerState.MISSING, version="3.9"))
-    told = notes(kraft([topic("a")], brokers=brokers))
-    assert [problem.reason for problem in told if problem.kind is ProblemKind.VERSIONS_DIFFER] == [
+    reported = notes(kraft([topic("a")], brokers=brokers))
+    assert [problem.reason for problem in reported if problem.kind is ProblemKind.VERSIONS_DIFFER] == [
         "4.3 on 2; 4.4 on 1, 3"
     ]
 
@@ -52,8 +52,8 @@ def test_brokers_of_several_releases() -> None:
 @pytest.mark.parametrize("state", [BrokerState.MISSING, BrokerState.FENCED])
 def test_a_broker_that_was_emptied_is_missed_by_nobody(state: BrokerState) -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, state))
-    (told,) = notes(kraft([topic("a")], brokers=brokers))
-    assert (told.about.broker, told.next, shell_step(told)) == (
+    (note,) = notes(kraft([topic("a")], brokers=brokers))
+    assert (note.about.broker, note.next, shell_step(note)) == (
         4,
         SuggestedAction.UNREGISTER,
         "start it, or unregister 4",
@@ -64,16 +64,16 @@ def test_a_broker_that_was_emptied_is_missed_by_nobody(state: BrokerState) -> No
 
 def test_zookeeper_forgets_a_broker_by_itself() -> None:
     brokers = (*(broker(number) for number in (1, 2, 3)), broker(4, BrokerState.MISSING))
-    (told,) = notes(zookeeper([topic("a")], brokers=brokers))
-    assert (told.about.broker, told.next) == (4, SuggestedAction.START)
+    (note,) = notes(zookeeper([topic("a")], brokers=brokers))
+    assert (note.about.broker, note.next) == (4, SuggestedAction.START)
 
 
 def test_a_deletion_that_waits_for_a_broker_is_explained_by_it() -> None:
     doomed = topic("old", is_deleting=True)
     assert notes(kraft([doomed])) == ()
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
-    (told,) = notes(kraft([doomed], brokers=brokers))
-    assert (told.key, told.explained_by) == ("deletion-waits:old", "broker-missing:2")
+    (note,) = notes(kraft([doomed], brokers=brokers))
+    assert (note.key, note.explained_by) == ("deletion-waits:old", "broker-missing:2")
     (moving,) = notes(kraft([replace(doomed, moving=(1,))]))
     assert moving.reason == "a reassignment is in progress"
 

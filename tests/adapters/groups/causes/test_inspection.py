@@ -27,10 +27,10 @@ class Purging(Coordinator):
     """Its group commits what it has read, and deletes it at once."""
 
     def _offsets(self, name: str) -> Mapping[str, Any]:
-        told = super()._offsets(name)
-        for part in told["topics"][0]["partitions"]:
+        response = super()._offsets(name)
+        for part in response["topics"][0]["partitions"]:
             part["committed_offset"] += sum(self.fetched.values())
-        return told
+        return response
 
 
 class Resigning(Coordinator):

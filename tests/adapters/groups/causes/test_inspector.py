@@ -37,9 +37,9 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> list[float]:
     return now
 
 
-def answers(monkeypatch: pytest.MonkeyPatch, *told: RetentionLimits | Exception) -> list[Any]:
+def answers(monkeypatch: pytest.MonkeyPatch, *result: RetentionLimits | Exception) -> list[Any]:
     """What the broker says of the retention, time after time."""
-    left = list(told)
+    left = list(result)
 
     async def kept_by(_: object, topics: Sequence[str]) -> Mapping[str, RetentionLimits | RequestError]:
         answer = left.pop(0)

@@ -379,8 +379,8 @@ def test_the_clock_of_this_machine_makes_no_healthy_group_stuck(ahead_s: float) 
 
 def test_who_is_seen_to_commit_nothing_for_longer_than_usual_is_stuck() -> None:
     stands = part(ends=written(100), moves=commits(5, 100, until=NOW - 90), unread=unread(30_000, 90))
-    told = [diagnose_lag(group(replace(stands, watched_s=watched_s))) for watched_s in (0.0, 7.0, 8.0)]
-    assert [[str(one.cause) for one in found] for found in told] == [[], [], ["stuck-record"]]
+    diagnoses = [diagnose_lag(group(replace(stands, watched_s=watched_s))) for watched_s in (0.0, 7.0, 8.0)]
+    assert [[str(one.cause) for one in found] for found in diagnoses] == [[], [], ["stuck-record"]]
 
 
 def test_a_transaction_is_seen_to_stay_open_before_it_is_told() -> None:

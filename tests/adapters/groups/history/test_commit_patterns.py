@@ -30,8 +30,8 @@ NOW = 10_000.0
 def habit(*commits: tuple[int, int], whole_from: int = 0) -> CommitPattern | None:
     """Of commits in seconds with their offsets; -1 is a deleted one."""
     times, offsets = (array("q", column) for column in zip(*commits, strict=True))
-    told = Commits(array("q", (1_000 * at for at in times)), offsets)
-    return commit_patterns_by_partition(GroupLog("g", {KEY: told}, whole_from=1_000 * whole_from)).get(KEY)
+    logged = Commits(array("q", (1_000 * at for at in times)), offsets)
+    return commit_patterns_by_partition(GroupLog("g", {KEY: logged}, whole_from=1_000 * whole_from)).get(KEY)
 
 
 def test_who_commits_the_same_again_stands_still() -> None:
@@ -61,16 +61,16 @@ async def test_a_log_that_may_not_be_read_is_left_alone_for_all_groups(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Brokers write down each refusal."""
-    asked: list[str] = []
+    requested: list[str] = []
 
     async def find(_: object, group: str) -> None:
-        asked.append(group)
+        requested.append(group)
         raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic __consumer_offsets")
 
     monkeypatch.setattr(log_reader, "_locate_group_log", find)
     read = CommitPatternReader(pool_of({}), ClusterSnapshot)
     assert [await read(group) for group in ("a", "b", "c")] == [GroupCommitPatterns({})] * 3
-    assert asked == ["a"]
+    assert requested == ["a"]
 
 
 def detail(status: LagStatus | None, behind_s: float, standing: Stall | None) -> GroupDetail:
@@ -107,11 +107,11 @@ async def test_a_log_that_could_not_be_read_has_another_turn(monkeypatch: pytest
     monkeypatch.setattr(log_reader, "_locate_group_log", find)
     read = CommitPatternReader(pool_of({}), ClusterSnapshot)
     turns, stands = CommitPatternQueue(), detail(None, 40.0, Stall(20.0))
-    told = []
+    reported = []
     for _ in range(4):
         turns.offer([stands])
-        told.append(turns.next())
-        if told[-1] is not None:
+        reported.append(turns.next())
+        if reported[-1] is not None:
             assert (await turns.read("g", read)).of == {}
         now += 0.6 * habits_module.RETRY_INTERVAL_S
-    assert told == ["g", None, "g", None]
+    assert reported == ["g", None, "g", None]

@@ -50,10 +50,10 @@ class Ends:
     async def fetch(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
         for at_ms in moments:
             if at_ms not in self.found:
-                asked = self.keys if keys is None else self.keys & set(keys)
-                self.asked += len(asked)
+                requested = self.keys if keys is None else self.keys & set(keys)
+                self.asked += len(requested)
                 is_late = LATE_FROM_MS <= at_ms < LATE_TO_MS
-                self.found[at_ms] = {key: 1_000 if is_late and key[1] < 10 else 0 for key in asked}
+                self.found[at_ms] = {key: 1_000 if is_late and key[1] < 10 else 0 for key in requested}
 
 
 class Following:
@@ -81,17 +81,17 @@ async def history(
     commits = Commits(times, array("q", bytes(8 * len(times))))
     of_all = {(TOPIC, index): commits for index in range(partitions)}
     past = GroupLog("g", of_all, (), NOW_MS - HOUR_MS, NOW_MS)
-    told = await compute_history(None, TopicMap.of(topics), past, 0)  # type: ignore[arg-type]
-    return told, made[0].asked
+    result = await compute_history(None, TopicMap.of(topics), past, 0)  # type: ignore[arg-type]
+    return result, made[0].asked
 
 
 @pytest.mark.parametrize("partitions", [100, 1_000, 10_000])
 async def test_the_past_of_a_large_group_costs_little_more_than_that_of_a_small_one(
     monkeypatch: pytest.MonkeyPatch, partitions: int
 ) -> None:
-    told, asked = await history(monkeypatch, partitions, snapshot_of({}).topics)
-    assert asked <= max(MAX_LOOKUPS, 6 * partitions) + MAX_SEARCH_LOOKUPS
-    (behind,) = told.behind
+    result, requested = await history(monkeypatch, partitions, snapshot_of({}).topics)
+    assert requested <= max(MAX_LOOKUPS, 6 * partitions) + MAX_SEARCH_LOOKUPS
+    (behind,) = result.behind
     assert abs(behind.began_ms - LATE_FROM_MS) < 60_000
     assert behind.ended_ms is not None
     assert abs(behind.ended_ms - LATE_TO_MS - module.GRACE_MS) < 60_000
@@ -102,12 +102,12 @@ async def test_since_when_it_is_behind_is_found_with_few_questions(monkeypatch: 
     well, _ = await history(monkeypatch, 100)
     assert await behind_since(None, TopicMap(), well.past) is None  # type: ignore[arg-type]
     monkeypatch.setattr(sys.modules[__name__], "LATE_TO_MS", NOW_MS + HOUR_MS)
-    told, _ = await history(monkeypatch, 100)
+    result, _ = await history(monkeypatch, 100)
     made: list[Ends] = []
     monkeypatch.setattr(module, "PastEnds", lambda *given: made.append(Ends(*given)) or made[-1])
-    since = await behind_since(None, TopicMap(), told.past)  # type: ignore[arg-type]
+    since = await behind_since(None, TopicMap(), result.past)  # type: ignore[arg-type]
     assert since is not None
-    assert abs(1_000 * since - told.behind[-1].began_ms) < 60_000
+    assert abs(1_000 * since - result.behind[-1].began_ms) < 60_000
     assert len(made[0].found) < 15
 
 
@@ -132,5 +132,5 @@ async def test_who_was_late_where_the_log_begins_was_so_before(monkeypatch: pyte
 async def test_the_lag_on_a_topic_that_may_not_be_described_is_not_known(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    told, _ = await history(monkeypatch, 1)
-    assert told.errors == (f"the lag on {TOPIC} is unknown: needs Describe on topic {TOPIC}",)
+    result, _ = await history(monkeypatch, 1)
+    assert result.errors == (f"the lag on {TOPIC} is unknown: needs Describe on topic {TOPIC}",)

@@ -47,26 +47,26 @@ def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[Topi
 def test_from_the_last_gap_on_everything_is_there(pieces: int) -> None:
     """Of what is older only the newest commit counts: it was in force then."""
     of_others = batch([commit(6, 1, "other")])
-    scan, told = read(
+    scan, result = read(
         batch([commit(1, 3)]), batch([commit(3, 5)]), of_others, batch([commit(7, 8)]), batch([commit(8, 9)]),
         end=9, pieces=pieces,
     )  # fmt: skip
     assert (scan.whole_offset, scan.whole_from, scan.newest_ms) == (6, 60, 80)
-    assert told == {("t", 0): (Commit(30, 5), Commit(70, 8), Commit(80, 9))}
+    assert result == {("t", 0): (Commit(30, 5), Commit(70, 8), Commit(80, 9))}
 
 
 def test_a_batch_from_which_records_were_removed_is_a_gap() -> None:
     left = batch([commit(2, 4)], base=0, last=3)
-    scan, told = read(left, batch([commit(4, 5)]), end=5)
+    scan, result = read(left, batch([commit(4, 5)]), end=5)
     assert scan.whole_offset == 4
-    assert told == {("t", 0): (Commit(20, 4), Commit(40, 5))}
+    assert result == {("t", 0): (Commit(20, 4), Commit(40, 5))}
 
 
 def test_a_log_that_is_compacted_up_to_its_end_tells_what_is_in_force() -> None:
     """Nothing was written for days: the newest batch has gaps, and nothing is missing since."""
-    scan, told = read(batch([commit(4, 5)], base=0, last=4), end=5)
+    scan, result = read(batch([commit(4, 5)], base=0, last=4), end=5)
     assert (scan.whole_offset, scan.whole_from) == (5, 40)
-    assert told == {("t", 0): (Commit(40, 5),)}
+    assert result == {("t", 0): (Commit(40, 5),)}
     assert read(batch([commit(3, 5)]), end=5)[0].whole_from is None
 
 
@@ -74,29 +74,29 @@ def test_what_was_committed_in_a_transaction_counts_with_its_marker() -> None:
     def inside(at: int, producer: int) -> bytes:
         return batch([commit(at, at)], attributes=TRANSACTIONAL, producer_id=producer)
 
-    _, told = read(
+    _, result = read(
         inside(0, 7), ending(1, COMMIT, 7), inside(2, 7), inside(3, 8), ending(4, ABORT, 7), ending(5, COMMIT, 8),
         inside(6, 7), end=7,
     )  # fmt: skip
-    assert told == {("t", 0): (Commit(10, 0), Commit(50, 3))}
+    assert result == {("t", 0): (Commit(10, 0), Commit(50, 3))}
 
 
 def test_a_transaction_that_began_before_a_plain_commit_changes_nothing() -> None:
     begun = batch([commit(0, 100)], attributes=TRANSACTIONAL, producer_id=7)
-    _, told = read(begun, batch([commit(1, 5)]), ending(2, COMMIT, 7), end=3)
-    assert told == {("t", 0): (Commit(10, 5),)}
+    _, result = read(begun, batch([commit(1, 5)]), ending(2, COMMIT, 7), end=3)
+    assert result == {("t", 0): (Commit(10, 5),)}
 
 
 @pytest.mark.parametrize("codec", [1, 2, 3, 4])
 def test_compressed_batches(codec: int) -> None:
-    _, told = read(batch([commit(0, 4), commit(1, 5, "gg"), commit(2, 6)], codec=codec), end=3)
-    assert told == {("t", 0): (Commit(0, 4), Commit(20, 6))}
+    _, result = read(batch([commit(0, 4), commit(1, 5, "gg"), commit(2, 6)], codec=codec), end=3)
+    assert result == {("t", 0): (Commit(0, 4), Commit(20, 6))}
 
 
 def test_a_deleted_offset() -> None:
     gone = commit(1, 0)._replace(value=None)
-    _, told = read(batch([commit(0, 4), gone]), end=2)
-    assert told == {("t", 0): (Commit(0, 4), Commit(10, None))}
+    _, result = read(batch([commit(0, 4), gone]), end=2)
+    assert result == {("t", 0): (Commit(0, 4), Commit(10, None))}
 
 
 @pytest.mark.parametrize(("group", "partition"), [("reports", 49), ("billing", 9), ("lag-g1", 41), ("", 0)])

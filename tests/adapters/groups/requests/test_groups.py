@@ -36,8 +36,8 @@ def row(name: str, **changes: Any) -> dict[str, Any]:
 @pytest.mark.parametrize("version", range(5))
 async def test_who_will_keep_a_group(version: int) -> None:
     def answering(code: int) -> Link:
-        told = {"node_id": 7, "host": "h", "port": 1, "error_code": code, "error_message": None}
-        answer = {"coordinators": [{"key": "g", **told}]} if version >= 4 else told
+        coordinator = {"node_id": 7, "host": "h", "port": 1, "error_code": code, "error_message": None}
+        answer = {"coordinators": [{"key": "g", **coordinator}]} if version >= 4 else coordinator
         return scripted(FIND, version, answer)
 
     assert await find_coordinator(answering(0), "g") == 7
@@ -47,18 +47,18 @@ async def test_who_will_keep_a_group(version: int) -> None:
 
 @pytest.mark.parametrize("version", range(6))
 async def test_a_list_of_groups(version: int) -> None:
-    told = await list_groups(scripted(LIST, version, {"groups": [row("a"), row("b", group_state="")]}), 7)
-    assert [(group.name, group.coordinator, group.protocol) for group in told] == [
+    listing = await list_groups(scripted(LIST, version, {"groups": [row("a"), row("b", group_state="")]}), 7)
+    assert [(group.name, group.coordinator, group.protocol) for group in listing] == [
         ("a", 7, "consumer"),
         ("b", 7, "consumer"),
     ]
-    assert [group.state for group in told] == (["Stable", None] if version >= 4 else [None, None])
-    assert told[0].type is (GroupType.SHARE if version >= 5 else GroupType.CLASSIC)
+    assert [group.state for group in listing] == (["Stable", None] if version >= 4 else [None, None])
+    assert listing[0].type is (GroupType.SHARE if version >= 5 else GroupType.CLASSIC)
 
 
 async def test_a_kind_of_group_that_is_newer_than_we_are() -> None:
-    (told,) = await list_groups(scripted(LIST, 5, {"groups": [row("a", group_type="Dance")]}), 1)
-    assert told.type is None
+    (listing,) = await list_groups(scripted(LIST, 5, {"groups": [row("a", group_type="Dance")]}), 1)
+    assert listing.type is None
 
 
 ALLOWED = 1 << 3 | 1 << 6
@@ -101,11 +101,13 @@ def test_broken_lists_are_refused_or_read_as_kio_reads_them(version: int) -> Non
         broken = bytearray(data)
         broken[rng.randrange(len(broken))] ^= 1 << rng.randrange(8)
         try:
-            told = run_steps_sync(decode_groups(bytes(broken), version, 1))
+            result = run_steps_sync(decode_groups(bytes(broken), version, 1))
             oracle, _ = entity_reader(load_response_schema(LIST, version))(bytes(broken), 0)
         except (ProtocolError, RequestError, ValueError):
             continue
-        assert [(g.name, g.protocol) for g in told] == [(g.group_id, g.protocol_type) for g in oracle.groups]
+        assert [(g.name, g.protocol) for g in result] == [
+            (g.group_id, g.protocol_type) for g in oracle.groups
+        ]
 
 
 def assignment(*topics: tuple[str, tuple[int, ...]]) -> bytes:
@@ -132,8 +134,8 @@ def test_assignments_of_classic_members() -> None:
     for _ in range(500):
         broken = bytearray(data)
         broken[rng.randrange(len(broken))] = rng.randrange(256)
-        told = read_assignment(bytes(broken[: rng.randrange(len(broken) + 1)]))
-        assert told is None or isinstance(told, dict)
+        result = read_assignment(bytes(broken[: rng.randrange(len(broken) + 1)]))
+        assert result is None or isinstance(result, dict)
 
 
 @pytest.mark.parametrize("version", range(7))
@@ -154,15 +156,15 @@ async def test_members_of_classic_groups(version: int) -> None:
         ]
     }  # fmt: skip
     link = scripted(DESCRIBE, version, answer)
-    told = await describe_groups(link, GroupType.CLASSIC, ["g", "c", "no"])
+    results = await describe_groups(link, GroupType.CLASSIC, ["g", "c", "no"])
     instance = "i-1" if version >= 4 else None
     expected = Member("m-1", instance, "app", "10.0.0.1", {"orders": (0, 2)})
-    assert told["g"] == GroupDescription("g", "Stable", (expected,), "range")
-    connect = told["c"]
+    assert results["g"] == GroupDescription("g", "Stable", (expected,), "range")
+    connect = results["c"]
     assert isinstance(connect, GroupDescription)
     assert connect.members[0].assigned is None
-    assert isinstance(told["no"], AuthorizationError)
-    assert "Describe on group no" in str(told["no"])
+    assert isinstance(results["no"], AuthorizationError)
+    assert "Describe on group no" in str(results["no"])
     assert list(link.sent[0].read().groups) == ["g", "c", "no"]
 
 
@@ -180,13 +182,13 @@ async def test_members_of_newer_groups(kind: GroupType, api: int, version: int) 
             {"group_id": "gone", "error_code": 69, "error_message": "Group gone not found."},
         ]
     }
-    told = await describe_groups(scripted(api, version, answer), kind, ["g", "gone"])
-    seen = told["g"]
+    results = await describe_groups(scripted(api, version, answer), kind, ["g", "gone"])
+    seen = results["g"]
     assert isinstance(seen, GroupDescription)
     assert (seen.assignor, seen.members[0].assigned) == ("uniform", {"orders": (1, 3)})
     assert seen.reads("orders")
     assert seen.owners() == {("orders", 1): seen.members[0], ("orders", 3): seen.members[0]}
-    assert str(told["gone"]) == "Group gone not found."
+    assert str(results["gone"]) == "Group gone not found."
 
 
 async def test_streams_members_hold_tasks_which_are_partitions_of_the_topics_of_their_part() -> None:
@@ -202,10 +204,10 @@ async def test_streams_members_hold_tasks_which_are_partitions_of_the_topics_of_
     assigned = []
     for topology in ({"epoch": 1, "subtopologies": parts}, {"epoch": 1, "subtopologies": None}, None):
         link = scripted(STREAMS, 0, {"groups": [{**group, "topology": topology}]})
-        told = (await describe_groups(link, GroupType.STREAMS, ["g"]))["g"]
-        assert isinstance(told, GroupDescription)
-        assert told.is_live
-        assigned.append(told.members[0].assigned)
+        description = (await describe_groups(link, GroupType.STREAMS, ["g"]))["g"]
+        assert isinstance(description, GroupDescription)
+        assert description.is_live
+        assigned.append(description.members[0].assigned)
     assert assigned == [{"orders": (0, 1), "payments": (0, 1), "app-repartition": (2,)}, None, None]
 
 
@@ -217,9 +219,9 @@ def offsets(name: str, *offsets: int) -> dict[str, Any]:
 async def test_offsets_of_many_groups_in_one_request() -> None:
     answer = {"groups": [{"group_id": "a", **offsets("t", 5, -1)}, {"group_id": "b", "error_code": 30}]}
     link = scripted(OFFSETS, 9, answer)
-    told = await fetch_offsets(link, ["a", "b"])
-    assert told["a"] == {("t", 0): Committed(5)}
-    assert isinstance(told["b"], AuthorizationError)
+    results = await fetch_offsets(link, ["a", "b"])
+    assert results["a"] == {("t", 0): Committed(5)}
+    assert isinstance(results["b"], AuthorizationError)
     (sent,) = link.sent
     assert [(group.group_id, group.topics) for group in sent.read().groups] == [("a", None), ("b", None)]
 
@@ -246,12 +248,12 @@ def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> N
         broken = bytearray(data)
         broken[rng.randrange(len(broken))] ^= 1 << rng.randrange(8)
         try:
-            told = run_steps_sync(decode_offsets(bytes(broken), version, "a"))
+            result = run_steps_sync(decode_offsets(bytes(broken), version, "a"))
             oracle, _ = entity_reader(load_response_schema(OFFSETS, version))(bytes(broken), 0)
         except (ProtocolError, SerialError, ValueError):
             continue
         for group in getattr(oracle, "groups", (oracle,)):
-            one = told[getattr(group, "group_id", "a")]
+            one = result[getattr(group, "group_id", "a")]
             known = {
                 (topic.name, part.partition_index): Committed(part.committed_offset)
                 for topic in group.topics
@@ -264,8 +266,8 @@ def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> N
 @pytest.mark.parametrize("version", range(2, 8))
 async def test_older_coordinators_are_asked_group_by_group(version: int) -> None:
     link = scripted(OFFSETS, version, offsets("t", 5), offsets("t", -1))
-    told = await fetch_offsets(link, ["a", "b"], {"t": [0]})
-    assert told == {"a": {("t", 0): Committed(5)}, "b": {}}
+    results = await fetch_offsets(link, ["a", "b"], {"t": [0]})
+    assert results == {"a": {("t", 0): Committed(5)}, "b": {}}
     assert [sent.read().group_id for sent in link.sent] == ["a", "b"]
 
 
@@ -275,9 +277,9 @@ async def test_start_offsets_of_share_groups(version: int, lag: int, told_lag: i
     absent = {"partition_index": 2, "start_offset": -1}
     groups = [{"group_id": "s", "topics": [{"topic_name": "t", "partitions": [part, absent]}]},
               {"group_id": "no", "error_code": 30}]  # fmt: skip
-    told = await fetch_share_offsets(scripted(SHARE_OFFSETS, version, {"groups": groups}), ["s", "no"])
-    assert told["s"] == {("t", 1): Committed(12, told_lag)}
-    assert isinstance(told["no"], AuthorizationError)
+    results = await fetch_share_offsets(scripted(SHARE_OFFSETS, version, {"groups": groups}), ["s", "no"])
+    assert results["s"] == {("t", 1): Committed(12, told_lag)}
+    assert isinstance(results["no"], AuthorizationError)
 
 
 @pytest.mark.parametrize(("code", "is_error"), [(15, True), (3, False), (29, False)])

@@ -159,8 +159,8 @@ def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> Non
                 image.apply_batch(batch, seen_at=NOW)
         plain.replay(start)
         plain.replay(records)
-        told = told_by(image.state.topics.by_id.values())
-        assert told == plain.told()
+        reported = told_by(image.state.topics.by_id.values())
+        assert reported == plain.told()
         assert image.state.malformed + image.state.unreadable.total() == unreadable
 
 

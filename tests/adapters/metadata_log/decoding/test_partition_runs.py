@@ -49,7 +49,7 @@ def test_columns_are_cut_also_while_brokers_are_down(version: int) -> None:
     ]
     changes = decoded(records)
     assert {type(change) for change in changes} == {TopicCreated, PartitionRun}
-    told = [
+    reported = [
         (run.topic, run.first + row.index, row.replicas, row.isr, row.leader, row.leader_epoch, row.version)
         for run in changes
         if isinstance(run, PartitionRun)
@@ -62,7 +62,7 @@ def test_columns_are_cut_also_while_brokers_are_down(version: int) -> None:
         )
         for one in (record.fields for record in records if record.type == 3)
     ]  # fmt: skip
-    assert told == wanted
+    assert reported == wanted
 
 
 def test_one_odd_record_does_not_hold_up_the_others() -> None:
@@ -82,13 +82,15 @@ def test_partitions_that_are_added_to_several_topics_are_told_apart() -> None:
     added = [record for number in (1, 2) for record in topic_of(number, [3] * 90, 2) if record.type == 3]
     later = [record for record in added if record.fields["partition"] >= 30]
     changes = decoded(later)
-    told = [
+    reported = [
         (change.topic, change.first + row.index)
         for change in changes
         if isinstance(change, PartitionRun)
         for row in partitions(change.table)
     ] + [(change.topic, change.partition) for change in changes if isinstance(change, PartitionSet)]
-    assert sorted(told) == sorted((record.fields["topic"], record.fields["partition"]) for record in later)
+    assert sorted(reported) == sorted(
+        (record.fields["topic"], record.fields["partition"]) for record in later
+    )
 
 
 def test_topics_with_other_numbers_of_replicas_are_cut_together() -> None:

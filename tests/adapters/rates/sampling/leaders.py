@@ -134,8 +134,8 @@ async def watched(
 
 
 def _stub(leaders: Leaders, broker: int) -> Stub:
-    def respond(asked: Asked) -> bytes:
-        return leaders.answer(broker, asked)
+    def respond(request: Asked) -> bytes:
+        return leaders.answer(broker, request)
 
     answers: dict[int, Callable[[Asked], bytes | None] | bytes] = {API_KEY: respond}
     versions: Mapping[int, tuple[int, int]] = {API_KEY: (1, VERSION)}

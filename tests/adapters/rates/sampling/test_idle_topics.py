@@ -23,13 +23,13 @@ def looked(
     leaders: Sequence[int] = (1, 2),
 ) -> IdleCheckResult:
     topics = [topic(name, leaders) for name in offsets]
-    look = OffsetSample((each, column(each.table, Column.LEADER)) for each in topics)
+    sample = OffsetSample((each, column(each.table, Column.LEADER)) for each in topics)
     for name, values in offsets.items():
         known = [(index, value) for index, value in enumerate(values) if value is not None]
         if known:
-            look.put(name, *zip(*known, strict=True), at)
+            sample.put(name, *zip(*known, strict=True), at)
     verdict: list[IdleCheckResult] = []
-    for _ in quiet.classify(look, verdict):
+    for _ in quiet.classify(sample, verdict):
         pass
     return verdict[0]
 

@@ -13,11 +13,14 @@ EXPECTED = {("large", index) for index in range(12_000)} | {("two", 0), ("two", 
 
 def test_no_request_asks_for_more_than_it_should_and_every_leader_is_asked_for_its_own() -> None:
     by_leader = run_steps_sync(build_offset_requests(LARGE))
-    asked = [request.entries for requests in by_leader.values() for request in requests]
-    partitions = [(name, index) for entries in asked for name, indexes in entries for index in indexes]
+    requested = [request.entries for requests in by_leader.values() for request in requests]
+    partitions = [(name, index) for entries in requested for name, indexes in entries for index in indexes]
     assert len(partitions) == len(set(partitions))
     assert set(partitions) == EXPECTED
-    assert max(sum(len(indexes) for _, indexes in entries) for entries in asked) <= MAX_PARTITIONS_PER_REQUEST
+    assert (
+        max(sum(len(indexes) for _, indexes in entries) for entries in requested)
+        <= MAX_PARTITIONS_PER_REQUEST
+    )
     assert [list(entries) for entries in (by_leader[2][0].entries,)] == [[("two", (1, 3))]]
 
 

@@ -126,10 +126,10 @@ class LateProgram:
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         sent_at, self.now = self.now, self.now + 0.001
-        told = answer(version, [("orders", [Row(0, round(self.now * 1000))])])
+        response = answer(version, [("orders", [Row(0, round(self.now * 1000))])])
         self.now += next(self._late_s)
         record_timing(sent_at, self.now)
-        return told
+        return response
 
 
 async def measured_late(program: LateProgram) -> ThroughputMeasurement:

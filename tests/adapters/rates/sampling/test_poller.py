@@ -174,9 +174,9 @@ async def test_of_a_large_cluster_only_what_moves_and_what_is_on_screen_is_asked
         assert view.per_s("t00500")
         assert view.per_s("t00007") == 0
         assert view.per_s(CLUSTER) == pytest.approx(view.per_s("t00500"))
-        asked = dict(cluster.leaders.asked)
+        request_counts = dict(cluster.leaders.asked)
         await cluster.tick(t00500=5)
-        assert {key for key, count in cluster.leaders.asked.items() if count > asked[key]} == {
+        assert {key for key, count in cluster.leaders.asked.items() if count > request_counts[key]} == {
             ("t00500", 0),
             ("t00007", 0),
         }
@@ -337,9 +337,9 @@ async def test_a_late_answer_is_no_matter_for_a_topic_made_anew_with_fewer_parti
         ask = line.send
 
         async def ask_slowly(request: LeaderOffsetsRequest) -> RawOffsetsResponse:
-            told = await ask(request)
+            response = await ask(request)
             await arrives.wait()
-            return told
+            return response
 
         monkeypatch.setattr(line, "send", ask_slowly)
         await cluster.tick(a=10)

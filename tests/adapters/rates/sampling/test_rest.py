@@ -41,31 +41,31 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
     async with watched(topic("a", (1, 2)), topic("b", (1, 3, -1))) as cluster:
         cluster.state.watched = frozenset({"a"})
         cluster.leaders.offsets = {("a", 0): 7, ("b", 1): 9}
-        store, line, told = cluster.rates.store, cluster.rates.lines.for_broker(1), list[float]()
+        store, line, reported = cluster.rates.store, cluster.rates.lines.for_broker(1), list[float]()
         finish, ask = store.record_tick, line.send
-        looks = list[Tick]()
+        ticks = list[Tick]()
 
         def finish_noted(tick: Tick, tracks: Mapping[str, TopicRateTracker]) -> Steps[None]:
-            looks.append(tick)
+            ticks.append(tick)
             return finish(tick, tracks)
 
         async def ask_noted(request: LeaderOffsetsRequest) -> RawOffsetsResponse:
             answer = await ask(request)
-            told.append(answer.at)
+            reported.append(answer.at)
             return answer
 
         monkeypatch.setattr(store, "record_tick", finish_noted)
         monkeypatch.setattr(line, "send", ask_noted)
         for _ in range(3 * SETTLED_TICKS):
             view = await cluster.tick()
-        assert SETTLED_TICKS <= len(looks) < 2 * SETTLED_TICKS
+        assert SETTLED_TICKS <= len(ticks) < 2 * SETTLED_TICKS
         assert [view.per_s(key) for key in ("a", "b", ("a", 1), 1, CLUSTER)] == [0] * 5
         assert view.spark("b", SETTLED_TICKS) == view.spark(("a", 0), SETTLED_TICKS) == (0,) * SETTLED_TICKS
-        seen = len(looks)
+        seen = len(ticks)
         cluster.leaders.offsets["a", 0] += 10
         view = await cluster.tick()
-        assert len(looks) == seen + 1
-        assert view.spark("a", 2) == (0, pytest.approx(10 / (told[-1] - told[-2]), rel=1e-3))
+        assert len(ticks) == seen + 1
+        assert view.spark("a", 2) == (0, pytest.approx(10 / (reported[-1] - reported[-2]), rel=1e-3))
         assert view.spark("b", 2) == (0, 0)
         assert [change.topic for change in view.began] == []
         for _ in range(20 * SETTLED_TICKS):

@@ -86,9 +86,9 @@ class RecordedCluster:
     def second(self, **views: Any) -> None:
         """`groups` and `connectors`, where they are new."""
         studio = self.studio
-        picture = replace(self.picture, snapshot=studio.reducer.snapshot, **views)
-        problems = self.judge.check(picture.snapshot, picture.groups, picture.connectors, now=studio.now)
-        self.picture = replace(picture, problems=problems)
+        state = replace(self.picture, snapshot=studio.reducer.snapshot, **views)
+        problems = self.judge.check(state.snapshot, state.groups, state.connectors, now=studio.now)
+        self.picture = replace(state, problems=problems)
         studio.recorder.picture(self.picture)
         studio.recorder.tick(SourceHealth(0.1))
         self.lived.append((studio.now, self.picture))

@@ -58,9 +58,9 @@ def test_a_generation_with_what_its_member_reads(version: int) -> None:
     member += b"".join(struct.pack(">i", len(part)) + part for part in (subscription, assignment))
     value = struct.pack(">hh8sih5sh1s", version, 8, b"consumer", 3, 5, b"range", 1, b"m")
     value += (struct.pack(">q", 99) if version >= 2 else b"") + struct.pack(">i", 1) + member
-    told = fields(GROUP_KEY, value)
-    assert (told["generation"], told["protocol"], told["leader"]) == (3, "range", "m")
-    (one,) = told["members"]
+    document = fields(GROUP_KEY, value)
+    assert (document["generation"], document["protocol"], document["leader"]) == (3, "range", "m")
+    (one,) = document["members"]
     assert (one["clientId"], one["clientHost"]) == ("c", "/h")
     assert one["subscription"] == ["t"]
     assert one["assignment"] == [{"topic": "t", "partitions": [7]}]
@@ -68,8 +68,8 @@ def test_a_generation_with_what_its_member_reads(version: int) -> None:
 
 def test_a_transaction_says_its_state_in_words() -> None:
     value = struct.pack(">hqhibiqq", 0, 4, 1, 60_000, 1, 0, 98, 97)
-    told = fields(b"\0\0\0\2tx", value, TRANSACTIONS)
-    assert (told["producerId"], told["transactionStatus"]) == (4, "Ongoing")
+    document = fields(b"\0\0\0\2tx", value, TRANSACTIONS)
+    assert (document["producerId"], document["transactionStatus"]) == (4, "Ongoing")
 
 
 def test_what_is_no_such_record_stays_as_it_is() -> None:

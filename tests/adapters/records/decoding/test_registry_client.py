@@ -54,8 +54,8 @@ async def test_a_wrong_path_is_not_a_missing_schema(generation: Generation) -> N
         stub.generation = replace(generation, base="/elsewhere")
         registry = SchemaRegistry(stub.url.replace("elsewhere", "registry"))
         await registry.ready([1, GUID])
-        told = [registry.get(wanted, lambda: None) for wanted in (1, GUID)]
-        assert [found.reason for found in told if isinstance(found, UnavailableSchema)] == [
+        results = [registry.get(wanted, lambda: None) for wanted in (1, GUID)]
+        assert [found.reason for found in results if isinstance(found, UnavailableSchema)] == [
             "no Schema Registry at this path (HTTP 404); check the URL",
             "the registry does not support schema GUIDs, or the path in its URL is wrong (HTTP 404)",
         ]
@@ -112,19 +112,19 @@ async def test_a_registry_that_does_not_answer_is_asked_for_one_schema_at_a_time
     with StubRegistry() as stub:
         url = stub.url
     registry = SchemaRegistry(url, clock=lambda: now)
-    asked: list[object] = []
+    requested: list[object] = []
     client = registry._client
     assert client is not None
-    ask, client.schema = client.schema, lambda wanted: asked.append(wanted) or ask(wanted)  # type: ignore
+    ask, client.schema = client.schema, lambda wanted: requested.append(wanted) or ask(wanted)  # type: ignore
     await registry.ready([1])
     await registry.ready([2, 3, GUID])
-    assert asked == [1]
+    assert requested == [1]
     found = registry.get(2, lambda: None)
     assert isinstance(found, UnavailableSchema)
     assert found.reason.startswith("no response from the registry")
     now = 16.0
     await registry.ready([2])
-    assert asked == [1, 2]
+    assert requested == [1, 2]
 
 
 async def test_records_outlive_the_subjects_that_their_schema_refers_to() -> None:

@@ -129,10 +129,10 @@ async def test_a_json_schema_in_several_files(tmp_path: Path) -> None:
 )  # fmt: skip
 def test_a_file_that_cannot_be_used(tmp_path: Path, name: str, text: str, complaint: str) -> None:
     (tmp_path / name).write_text(text)
-    with pytest.raises(ConfigError) as told:
+    with pytest.raises(ConfigError) as raised:
         read_schema(SchemaFile("orders", str(tmp_path / name)))
-    assert str(told.value).startswith(f"{tmp_path / name}")
-    assert complaint in str(told.value)
+    assert str(raised.value).startswith(f"{tmp_path / name}")
+    assert complaint in str(raised.value)
 
 
 def test_a_type_in_two_files_that_differ(tmp_path: Path) -> None:

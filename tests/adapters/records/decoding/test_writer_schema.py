@@ -71,9 +71,9 @@ def test_where_the_id_of_the_schema_is() -> None:
 async def test_a_guid_in_the_headers(stub: StubRegistry, kind: str) -> None:
     schema, payload = WRITTEN[kind]
     stub.add(str(GUID), schema, kind)
-    told = IN_HEADER + (b"\0" if kind == "PROTOBUF" else b"")
+    header = IN_HEADER + (b"\0" if kind == "PROTOBUF" else b"")
     bare = payload[1:] if kind == "PROTOBUF" else payload
-    reading = await read(stub, bare, (("__value_schema_id", told),))
+    reading = await read(stub, bare, (("__value_schema_id", header),))
     assert (reading.text, reading.schema) == ('{"shop":"c2"}', f"schema {GUID}")
 
 
@@ -106,8 +106,8 @@ async def test_what_a_schema_in_the_headers_was_used_for_is_masked_whole_until_i
 async def test_keys_and_fields_for_conditions(stub: StubRegistry) -> None:
     stub.add(1, '"string"')
     stub.add(str(GUID), {"type": "record", "name": "K", "fields": [{"name": "id", "type": "int"}]})
-    registry, told = SchemaRegistry(stub.url), list[str]()
-    keys, values = KeyTextDecoder(registry, told.append), ValueJsonDecoder(registry, told.append)
+    registry, reported = SchemaRegistry(stub.url), list[str]()
+    keys, values = KeyTextDecoder(registry, reported.append), ValueJsonDecoder(registry, reported.append)
     plain, by_header = (
         framed(1, b"\x06c42"),
         [("__key_schema_id", IN_HEADER), ("__value_schema_id", IN_HEADER)],
@@ -123,9 +123,9 @@ async def test_keys_and_fields_for_conditions(stub: StubRegistry) -> None:
         None,
     ]
     assert values(b"\x0e", by_header) == {"id": 7}
-    assert told == []
+    assert reported == []
     assert (keys(framed(2, b"x")), values(framed(2, b"x"))) == (None, ABSENT)
-    assert told == [
+    assert reported == [
         "Some keys could not be decoded and are compared as bytes: schema 2 is not in the registry.",
         "Some values could not be decoded, so field conditions do not match them: schema 2 is not in the "
         "registry.",

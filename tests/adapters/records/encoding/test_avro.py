@@ -156,9 +156,9 @@ MILLIS = logical("long", "timestamp-millis")
     ],
 )  # fmt: skip
 def test_what_does_not_fit_is_told_with_its_place(fields: dict[str, Any], text: str, complaint: str) -> None:
-    with pytest.raises(SchemaMismatchError) as told:
+    with pytest.raises(SchemaMismatchError) as raised:
         create_encoder(Schema("AVRO", json.dumps(record(**fields)))).encode(parse_json(text))
-    assert str(told.value).startswith(complaint)
+    assert str(raised.value).startswith(complaint)
 
 
 def test_bytes_as_the_whole_are_written_as_they_are() -> None:

@@ -43,9 +43,9 @@ def test_what_fits_is_written_as_json() -> None:
     ],
 )
 def test_what_does_not_fit_is_told_with_its_place(content: object, complaint: str) -> None:
-    with pytest.raises(SchemaMismatchError) as told:
+    with pytest.raises(SchemaMismatchError) as raised:
         create_encoder(schema()).encode(content)
-    assert str(told.value) == complaint
+    assert str(raised.value) == complaint
 
 
 def test_nothing_is_fetched_from_elsewhere() -> None:
@@ -56,9 +56,9 @@ def test_nothing_is_fetched_from_elsewhere() -> None:
         ).encode
         assert fits({"price": 1}) == b'{"price":1}'
         lost = create_encoder(Schema("JSON", json.dumps({"$ref": address}))).encode
-        with pytest.raises(SchemaMismatchError) as told:
+        with pytest.raises(SchemaMismatchError) as raised:
             lost({})
-        assert str(told.value) == f"cannot resolve the schema reference {address}"
+        assert str(raised.value) == f"cannot resolve the schema reference {address}"
         assert stub.asked == []
 
 

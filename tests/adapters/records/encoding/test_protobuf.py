@@ -82,9 +82,9 @@ def test_the_path_says_which_message_it_is() -> None:
     ],
 )  # fmt: skip
 def test_what_does_not_fit_is_told_with_its_place(text: str, complaint: str) -> None:
-    with pytest.raises(SchemaMismatchError) as told:
+    with pytest.raises(SchemaMismatchError) as raised:
         create_encoder(schema(message="Order")).encode(parse_json(text))
-    assert str(told.value).startswith(complaint)
+    assert str(raised.value).startswith(complaint)
 
 
 def test_what_proto2_requires() -> None:

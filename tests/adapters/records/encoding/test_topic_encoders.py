@@ -86,9 +86,9 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
     ],
 )
 def test_a_line_that_does_not_fit(stub: StubRegistry, line: bytes, complaint: str) -> None:
-    with pytest.raises(ConfigError) as told:
+    with pytest.raises(ConfigError) as raised:
         TextLineParser(encoders=encoders(stub)).parse_line(line, 3)
-    assert str(told.value).startswith(complaint)
+    assert str(raised.value).startswith(complaint)
 
 
 def test_schemas_that_cannot_be_used(stub: StubRegistry) -> None:

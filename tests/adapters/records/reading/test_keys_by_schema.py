@@ -143,17 +143,17 @@ async def test_without_a_registry_it_is_told() -> None:
 
 async def test_values_without_fields_are_told() -> None:
     assert await found(".id == 1", None) == ([1, 2, 3, 4, 5], (NO_JSON,))
-    told: list[str] = []
-    CachingJsonReader(None, told.append)(framed(7, b"x"))
-    assert told == [NO_REGISTRY]
+    messages: list[str] = []
+    CachingJsonReader(None, messages.append)(framed(7, b"x"))
+    assert messages == [NO_REGISTRY]
 
 
 def test_numbers_that_look_like_ids_are_not_asked_for_for_ever() -> None:
-    asked: list[bytes | None] = []
-    keys = KeyTextReader(lambda key, headers: asked.append(key))
+    requested: list[bytes | None] = []
+    keys = KeyTextReader(lambda key, headers: requested.append(key))
     for number in range(1_000):
         keys((number + 1 << 24).to_bytes(8, "big"))
-    assert len(asked) == 21
+    assert len(requested) == 21
 
 
 def test_a_schema_that_a_header_names() -> None:

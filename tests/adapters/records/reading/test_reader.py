@@ -144,11 +144,11 @@ async def test_a_reader_that_ends_gives_back_what_it_has_not_worked_through(
 
 async def test_an_answer_that_is_not_wanted_any_more_is_not_waited_for() -> None:
     """Also where the connection takes a moment to end, and whoever gives up says so more than once."""
-    asked, ended = asyncio.Event(), asyncio.Event()
+    request_seen, ended = asyncio.Event(), asyncio.Event()
 
     class Silent(DeadLink):
         async def versions(self) -> dict[int, VersionRange]:
-            asked.set()
+            request_seen.set()
             try:
                 await asyncio.Event().wait()
             finally:
@@ -158,7 +158,7 @@ async def test_an_answer_that_is_not_wanted_any_more_is_not_waited_for() -> None
     _, cursor, reader = of_one()
     reader._link = Silent()
     fetching = asyncio.create_task(reader._fetch([cursor]))
-    await asyncio.wait_for(asked.wait(), PATIENCE_S)
+    await asyncio.wait_for(request_seen.wait(), PATIENCE_S)
     for _ in range(3):
         reader.abandon()
         await asyncio.sleep(0)

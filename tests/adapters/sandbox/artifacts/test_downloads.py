@@ -94,15 +94,15 @@ def settings(repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyP
 
 @pytest.mark.usefixtures("settings")
 def test_fetched_once_checked_and_found_without_the_network(repository: Repository) -> None:
-    said: list[str] = []
-    paths = jars.class_path("kafka", said.append)
+    messages: list[str] = []
+    paths = jars.class_path("kafka", messages.append)
     assert [path.read_bytes() for path in paths] == list(CONTENT.values())
     assert len(repository.asked_for_jars) == 3
-    assert said[0] == "downloading kafka: 3 jars"
-    assert said[-1].startswith("kafka is downloaded and verified")
+    assert messages[0] == "downloading kafka: 3 jars"
+    assert messages[-1].startswith("kafka is downloaded and verified")
     assert not [path for path in jars.jar_cache_dir().iterdir() if path.name.startswith(".incoming")]
     repository.content.clear()
-    assert jars.class_path("kafka", said.append) == paths
+    assert jars.class_path("kafka", messages.append) == paths
 
 
 @pytest.mark.usefixtures("settings")

@@ -106,11 +106,11 @@ async def test_many_nodes_are_read_the_way_the_server_knows(
 ) -> None:
     server.version, server.has_multi_read = version, has_multi_read
     session = await connected(opened())
-    asked = ["/controller_epoch", "/nothing", *["/cluster/id"] * 300]
+    paths = ["/controller_epoch", "/nothing", *["/cluster/id"] * 300]
     async with asyncio.timeout(PATIENCE_S):
         while True:
             try:
-                nodes = decode_nodes(await session.read_many(asked))
+                nodes = decode_nodes(await session.read_many(paths))
                 break
             except NoResponseError:
                 await asyncio.sleep(0.01)  # the server that said 3.9.2 ended the session

@@ -31,8 +31,8 @@ async def test_a_question_is_sent_before_the_answers_that_are_here_are_taken() -
         await pipe.send(question(str(number)))
     assert pipe.is_full
     for number in range(MAX_IN_FLIGHT, 3 * MAX_IN_FLIGHT):
-        asked, _ = await pipe.receive()
-        assert asked.spans[0].record.name == str(number - MAX_IN_FLIGHT)
+        request, _ = await pipe.receive()
+        assert request.spans[0].record.name == str(number - MAX_IN_FLIGHT)
         await pipe.send(question(str(number)))
         assert session.paths[-1] == f"/brokers/topics/{number}"
     await pipe.close()

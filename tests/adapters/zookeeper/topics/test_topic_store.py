@@ -240,8 +240,8 @@ def test_side_questions_are_bounded_by_nodes() -> None:
     store = TopicStore()
     for number in range(100):
         store.add(f"t{number}", topic([[1]] * 99))
-    asked = list(store.requests_for_topics([f"t{number}" for number in range(100)], 1_050))
-    assert sum(len(question.paths()) for question in asked) == 1_000
+    requests = list(store.requests_for_topics([f"t{number}" for number in range(100)], 1_050))
+    assert sum(len(question.paths()) for question in requests) == 1_000
     assert list(store.requests_for_topics(["unknown"], 1_000)) == []
 
 

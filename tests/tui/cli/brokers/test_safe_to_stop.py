@@ -172,9 +172,9 @@ async def test_the_document(cluster: Cluster, capsys: pytest.CaptureFixture[str]
 async def test_a_wait_ends_with_the_first_yes(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
     cluster.looks = [SHORT] * 6 + [WELL] * 6
     assert await may_stop(1, wait_s=60) == 0
-    told = capsys.readouterr()
-    assert told.out == "broker 1: yes\n"
-    assert told.err == (
+    captured = capsys.readouterr()
+    assert captured.out == "broker 1: yes\n"
+    assert captured.err == (
         "ktui: note: waiting: broker 1: 2 partitions of orders would be under min ISR "
         "(no acks=all writes, no new records for consumers)"
         " until broker 3 is back in sync\n"

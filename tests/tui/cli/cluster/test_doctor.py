@@ -56,26 +56,26 @@ def test_a_controller_that_cannot_be_reached_is_a_failure() -> None:
 
 
 async def test_a_name_that_does_not_resolve_is_the_first_step() -> None:
-    told = await check_connection("bootstrap", Address("nowhere.invalid", 9092), PLAINTEXT, timeout_s=5)
-    assert (told.failed, told.steps) == (ConnectStep.NAME, ())
+    check = await check_connection("bootstrap", Address("nowhere.invalid", 9092), PLAINTEXT, timeout_s=5)
+    assert (check.failed, check.steps) == (ConnectStep.NAME, ())
 
 
 async def test_a_listener_without_tls_fails_at_that_step() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
-        told = await check_connection(
+        check = await check_connection(
             "bootstrap", Address("127.0.0.1", port), Security(SecurityProtocol.SSL), timeout_s=1
         )
-    assert (told.failed, told.steps) == (ConnectStep.TLS, (ConnectStep.NAME, ConnectStep.CONNECT))
+    assert (check.failed, check.steps) == (ConnectStep.TLS, (ConnectStep.NAME, ConnectStep.CONNECT))
 
 
 def test_rights_are_told_and_what_is_not_told_is_said() -> None:
-    told = list(
+    lines = list(
         finding_lines(
             ClusterPermissionsCheck("abc", 3, frozenset({AclOperation.DESCRIBE})), is_coloured=False
         )
     )
-    assert told == [
+    assert lines == [
         "  cluster    ID abc, 3 brokers",
         "  access     cluster permissions: Describe",
         "             missing DescribeConfigs on Cluster, required for: upgrade readiness, broker configs, "
@@ -86,8 +86,8 @@ def test_rights_are_told_and_what_is_not_told_is_said() -> None:
 
 
 def test_escape_sequences_in_a_reason_do_not_reach_the_terminal() -> None:
-    told = ConnectionCheck("broker 1", Address("h", 1), (), ConnectStep.NAME, "\x1b[2Jgone")
-    assert "\x1b" not in "".join(finding_lines(told, is_coloured=False))
+    check = ConnectionCheck("broker 1", Address("h", 1), (), ConnectStep.NAME, "\x1b[2Jgone")
+    assert "\x1b" not in "".join(finding_lines(check, is_coloured=False))
 
 
 SECRETS = """

@@ -87,8 +87,8 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
-    async def with_reachability(told: ClusterSnapshot) -> ClusterSnapshot:
-        return told
+    async def with_reachability(current: ClusterSnapshot) -> ClusterSnapshot:
+        return current
 
     cluster.snapshot, cluster.with_reachability, cluster.with_internal_topics = (
         snapshot,
@@ -100,9 +100,9 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))
     with pytest.raises(asyncio.CancelledError):
         status.status.main(["-b", "one:9092", "--json", "--watch", "0.2"], standalone_mode=False)
-    said = capsys.readouterr()
-    assert len(said.out.splitlines()) == 1
-    assert said.err.startswith("ktui: one:9092: connect: connection refused")
+    captured = capsys.readouterr()
+    assert len(captured.out.splitlines()) == 1
+    assert captured.err.startswith("ktui: one:9092: connect: connection refused")
 
 
 def test_problems_are_told_worst_first_and_all_of_them_counted() -> None:
@@ -115,12 +115,12 @@ def test_problems_are_told_worst_first_and_all_of_them_counted() -> None:
         partition(4, (2,), (2,), leader=-1),
     ]
     snapshot = kraft([topic("a", rows), topic("b", rows[:3]), topic("calm")])
-    told = [(str(which), topic.name, row.index) for topic, row, which in unhealthy_partitions(snapshot)]
-    assert told == [
+    reported = [(str(which), topic.name, row.index) for topic, row, which in unhealthy_partitions(snapshot)]
+    assert reported == [
         ("offline", "a", 3), ("offline", "a", 4), ("under-min-isr", "a", 2), ("under-min-isr", "b", 2),
         ("at-min-isr", "a", 1), ("at-min-isr", "b", 1),
     ]  # fmt: skip
-    assert count_unhealthy_partitions(snapshot) == len(told)
+    assert count_unhealthy_partitions(snapshot) == len(reported)
     assert "Problems    6 partitions, showing the worst 2" in status_lines(snapshot, limit=2)
 
 

@@ -92,12 +92,19 @@ def test_each_is_asked_as_its_profile_says_and_nobody_for_a_password(tmp_path: P
         of_one = {"KTUI_PROFILE": "typed", "KTUI_BOOTSTRAP_SERVER": untouched.address}
         done = status(tmp_path, config, "status", "--all-profiles", "--json", **of_one)
         assert untouched.connected_at == []
-    told = {one["profile"]: one for one in json.loads(done.stdout)["clusters"]}
-    assert (done.returncode, list(told)) == (2, ["dead", "typed", "a"])
-    assert (told["a"]["environment"], told["a"]["brokers"]) == ("production", {"up": 3, "known": 3})
-    assert (told["a"]["error"], told["a"]["worst"], told["a"]["counts"]["partitions"]) == (None, None, 2)
-    assert "refused" in told["dead"]["error"]
-    assert (told["typed"]["error"], told["typed"]["brokers"], told["typed"]["age_s"]) == (
+    by_profile = {one["profile"]: one for one in json.loads(done.stdout)["clusters"]}
+    assert (done.returncode, list(by_profile)) == (2, ["dead", "typed", "a"])
+    assert (by_profile["a"]["environment"], by_profile["a"]["brokers"]) == (
+        "production",
+        {"up": 3, "known": 3},
+    )
+    assert (by_profile["a"]["error"], by_profile["a"]["worst"], by_profile["a"]["counts"]["partitions"]) == (
+        None,
+        None,
+        2,
+    )
+    assert "refused" in by_profile["dead"]["error"]
+    assert (by_profile["typed"]["error"], by_profile["typed"]["brokers"], by_profile["typed"]["age_s"]) == (
         "authentication required",
         None,
         None,
@@ -163,7 +170,7 @@ def test_watch_with_groups_goes_on_beside_a_cluster_that_hangs(tmp_path: Path) -
         with subprocess.Popen(words, env=env, stdout=subprocess.PIPE, text=True) as process:
             try:
                 rounds = (json.loads(line)["clusters"] for line in islice(process.stdout, 300))
-                told = next(one for one in rounds if one[-1]["brokers"])
+                first_loaded = next(one for one in rounds if one[-1]["brokers"])
             finally:
                 process.kill()
-    assert [(one["profile"], one["error"]) for one in told] == [("b", "no response yet"), ("a", None)]
+    assert [(one["profile"], one["error"]) for one in first_loaded] == [("b", "no response yet"), ("a", None)]

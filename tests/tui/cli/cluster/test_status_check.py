@@ -47,9 +47,9 @@ def look_at(snapshot: ClusterSnapshot, *ignore: str) -> StatusReport:
 def test_only_listed_problems_fail_the_check(
     snapshot: ClusterSnapshot, ignore: str, code: int, is_strict: bool
 ) -> None:
-    look = look_at(snapshot, ignore)
-    assert look.code(is_strict=is_strict) == code
-    assert next(problem_list_lines(look.wrong, NOW, limit=None)).startswith("No problems found") == (
+    check = look_at(snapshot, ignore)
+    assert check.code(is_strict=is_strict) == code
+    assert next(problem_list_lines(check.wrong, NOW, limit=None)).startswith("No problems found") == (
         code == 0
     )
 
@@ -65,9 +65,9 @@ def test_only_listed_problems_fail_the_check(
 def test_a_check_that_fails_without_a_listed_problem_is_not_an_all_clear(
     snapshot: ClusterSnapshot, code: int
 ) -> None:
-    look = look_at(snapshot, "cluster-unreachable")
-    assert look.code(is_strict=False) == code
-    headline = next(problem_list_lines(look.wrong, NOW, limit=None, passes=False))
+    check = look_at(snapshot, "cluster-unreachable")
+    assert check.code(is_strict=False) == code
+    headline = next(problem_list_lines(check.wrong, NOW, limit=None, passes=False))
     assert headline.startswith("Health could not be confirmed; unknown: ")
 
 

@@ -44,7 +44,7 @@ class WithMembers(Coordinator):
             }
             for name in names
         ]
-        self.answers[LIST] = lambda asked: NO_TAGS + response(LIST, 5, {"groups": groups})
+        self.answers[LIST] = lambda request: NO_TAGS + response(LIST, 5, {"groups": groups})
         self.answers[DESCRIBE] = self._members
 
     def _state(self, name: str) -> str:
@@ -75,10 +75,10 @@ async def test_a_stuck_group_and_one_that_nobody_reads(monkeypatch: pytest.Monke
         cluster: Any = SimpleNamespace(pool=pool, target=SimpleNamespace(timeout_s=5.0))
         seen = await check_groups(cluster, snapshot, 0.5)
         await pool.close()
-    told = ProblemDetector().check(snapshot, seen, now=NOW)
-    assert [(one.kind, one.about.group) for one in told.problems if one.about.group] == [
+    problems = ProblemDetector().check(snapshot, seen, now=NOW)
+    assert [(one.kind, one.about.group) for one in problems.problems if one.about.group] == [
         (ProblemKind.GROUP_STUCK, "read"),
         (ProblemKind.GROUP_BEHIND, "left"),
     ]
-    assert "groups" not in told.not_known
+    assert "groups" not in problems.not_known
     assert coordinator.described["left"] == 1 < coordinator.described["read"]

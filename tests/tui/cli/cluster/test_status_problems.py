@@ -74,9 +74,9 @@ async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
         """The other brokers are reachable."""
 
     poll = SimpleNamespace(kind=SimpleNamespace(find_refusing_brokers=refusing))
-    asked: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault)
+    fake: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault)
     seen = await OpenCluster.with_reachability(
-        asked, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
+        fake, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
     )
     assert [broker.state for broker in seen.brokers] == [BrokerState.UP, BrokerState.MISSING, BrokerState.UP]
     (problem,) = ProblemDetector().check(seen, now=NOW).counted_problems
@@ -92,8 +92,8 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     async def snapshot() -> ClusterSnapshot:
         return replace(small(), sizes=lost)
 
-    async def with_reachability(told: ClusterSnapshot) -> ClusterSnapshot:
-        return told
+    async def with_reachability(current: ClusterSnapshot) -> ClusterSnapshot:
+        return current
 
     @asynccontextmanager
     async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
@@ -129,16 +129,16 @@ async def test_strict_exits_1_for_whatever_is_red(capsys: pytest.CaptureFixture[
 async def test_groups_are_looked_at_for_as_long_as_was_said(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    asked_s: list[float] = []
+    durations_s: list[float] = []
 
     async def look_at_groups(_: object, __: ClusterSnapshot, seconds: float) -> GroupsSnapshot:
-        asked_s.append(seconds)
+        durations_s.append(seconds)
         return EMPTY_GROUPS
 
     monkeypatch.setattr(status_groups, "check_groups", look_at_groups)
     assert await _run_status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 0
     assert json.loads(capsys.readouterr().out)["not_looked_at"] == ["connectors"]
-    assert asked_s == [45.0]
+    assert durations_s == [45.0]
 
 
 @pytest.mark.usefixtures("failed_disk")

@@ -86,10 +86,10 @@ def test_one_says_why_it_failed_and_no_secret(stub: StubWorker) -> None:
     done = ktui("connector", "describe", "bad", "--kafka-connect", stub.url)
     assert done.stdout.splitlines()[1] == "task 1 failed: no bucket orders (LoginException)"
     as_json = ktui("connector", "describe", "bad", "--json", "--kafka-connect", stub.url).stdout
-    (told,) = json.loads(as_json)["connectors"]
-    assert told["tasks"][1].keys() == {"id", "state", "worker", "cause", "trace", "since"}
-    assert told["tasks"][1]["cause"] == "no bucket orders (LoginException)"
-    assert told["config"]["password"] == "***"
+    (described,) = json.loads(as_json)["connectors"]
+    assert described["tasks"][1].keys() == {"id", "state", "worker", "cause", "trace", "since"}
+    assert described["tasks"][1]["cause"] == "no bucket orders (LoginException)"
+    assert described["config"]["password"] == "***"
     assert "hunter2" not in done.stdout + as_json
 
 

@@ -41,13 +41,13 @@ def members() -> AnsweringLink:
 @pytest.fixture
 def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, ClusterSnapshot]:
     """The cluster's part, healthy at first."""
-    told = {"snapshot": small()}
+    current = {"snapshot": small()}
 
     async def snapshot() -> ClusterSnapshot:
-        return told["snapshot"]
+        return current["snapshot"]
 
-    async def with_reachability(told: ClusterSnapshot) -> ClusterSnapshot:
-        return told
+    async def with_reachability(current: ClusterSnapshot) -> ClusterSnapshot:
+        return current
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[Any]:
@@ -61,7 +61,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, 
         )
 
     monkeypatch.setattr(oneshot, "open_cluster", open_cluster)
-    return told
+    return current
 
 
 async def status(url: str | None, *, as_json: bool = False) -> int:
@@ -95,10 +95,10 @@ async def test_what_ran_on_a_worker_that_is_gone_does_not_run(
     assert await status(stub.url) == 0
     members.answers |= connect_group(stub.url.removeprefix("http://"))
     assert await status(stub.url) == 1
-    told = (
+    message = (
         f"  good: the connector failed: its worker {WORKER} is gone, and no other worker has taken over yet"
     )
-    assert told in capsys.readouterr().out.splitlines()
+    assert message in capsys.readouterr().out.splitlines()
 
 
 async def test_a_worker_that_hangs_leaves_the_cluster_s_part_whole(

@@ -100,10 +100,11 @@ async def test_that_some_offsets_may_not_be_told_is_said(
     """Nobody tells of those on hidden topics: it looks as if these were all."""
     groups.hidden = {"__consumer_offsets"}
     assert await export_offsets(ConnectionConfig(), ["audit"], []) == 0
-    told = capsys.readouterr()
-    assert told.out == "orders,0,3\norders,1,4\n"
+    captured = capsys.readouterr()
+    assert captured.out == "orders,0,3\norders,1,4\n"
     assert (
-        "the export for audit omits any offsets on topics that you are not authorized to describe" in told.err
+        "the export for audit omits any offsets on topics that you are not authorized to describe"
+        in captured.err
     )
     changes = build_resets(["audit"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=True) == 0

@@ -86,22 +86,22 @@ async def test_a_line_a_group(capsys: pytest.CaptureFixture[str]) -> None:
 async def test_the_list_as_json(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Reader, "faults", (FAULT,))
     await list_groups(ConnectionConfig(), with_lag=True, as_json=True)
-    told = document(capsys)
-    assert told["groups"][1] == {
+    report = document(capsys)
+    assert report["groups"][1] == {
         "name": "billing", "type": "classic", "protocol": "consumer", "state": "Stable", "coordinator": 1,
         "members": 2, "lag": 100, "lost": 0, "behind_s": 40.0, "trend_per_s": -2.0,
         "catch_up_s": 50.0, "status": "OK", "reason": None,
     }  # fmt: skip
-    unknown = told["groups"][2]
+    unknown = report["groups"][2]
     assert (unknown["members"], unknown["lag"], unknown["status"]) == (None, None, None)
-    assert told["faults"][0]["where"] == "broker 2"
+    assert report["faults"][0]["where"] == "broker 2"
 
 
 async def test_one_described_and_one_that_is_not_there(capsys: pytest.CaptureFixture[str]) -> None:
     assert await describe_groups(ConnectionConfig(), ["billing", "nope"], over_s=None, as_json=False) == 1
-    told = capsys.readouterr()
-    assert told.err == "ktui: Group nope does not exist, or you are not authorized to describe it.\n"
-    lines = told.out.splitlines()
+    captured = capsys.readouterr()
+    assert captured.err == "ktui: Group nope does not exist, or you are not authorized to describe it.\n"
+    lines = captured.out.splitlines()
     assert lines[0] == "billing  classic  Stable   2 members   assignor range   coordinator: broker 1"
     assert lines[1] == "  time lag 40s   lag 100   trend -2.0/s   catch-up 50s   status catching up"
     assert lines[2] == "  ▲ Retention will soon delete unconsumed records: orders-0."
@@ -113,12 +113,12 @@ async def test_one_described_and_one_that_is_not_there(capsys: pytest.CaptureFix
 async def test_described_as_json(capsys: pytest.CaptureFixture[str]) -> None:
     assert await describe_groups(ConnectionConfig(), ["billing"], over_s=30.0, as_json=True) == 0
     assert Reader.watched_s == 30.0
-    (told,) = document(capsys)["groups"]
-    assert told["partitions"][0] == {
+    (described,) = document(capsys)["groups"]
+    assert described["partitions"][0] == {
         "topic": "orders", "partition": 0, "committed": 900, "end": 1000, "start": 0, "lag": 100, "lost": 0,
         "behind_s": 40.0, "trend_per_s": -2.0, "status": "OK", "member": "m-1",
     }  # fmt: skip
-    assert told["members"][1] == {
+    assert described["members"][1] == {
         "id": "m-2", "instance_id": "static-2", "client_id": "billing-2", "host": "10.0.0.8",
         "assigned": {"orders": [3, 5]},
     }  # fmt: skip
@@ -133,9 +133,12 @@ async def test_committed_beyond_the_end(
     monkeypatch.setattr(Reader, "known", {"lost": listed("lost", "Empty")})
     monkeypatch.setattr(Reader, "details", details)
     await describe_groups(ConnectionConfig(), ["lost"], over_s=None, as_json=True)
-    (told,) = document(capsys)["groups"]
-    assert (told["lag"], told["status"]) == (None, "BEYOND END")
-    assert [(part["lag"], part["status"]) for part in told["partitions"]] == [(4, None), (None, "BEYOND END")]
+    (described,) = document(capsys)["groups"]
+    assert (described["lag"], described["status"]) == (None, "BEYOND END")
+    assert [(part["lag"], part["status"]) for part in described["partitions"]] == [
+        (4, None),
+        (None, "BEYOND END"),
+    ]
     await describe_groups(ConnectionConfig(), ["lost"], over_s=None, as_json=False)
     lines = capsys.readouterr().out.splitlines()
     assert lines[1].endswith("status BEYOND END")
@@ -158,8 +161,8 @@ async def test_a_lag_that_may_not_be_told_is_null_and_refused(
 
     monkeypatch.setattr(Reader, "details", details)
     assert await describe_groups(ConnectionConfig(), ["billing"], over_s=None, as_json=True) == 1
-    (told,) = document(capsys)["groups"]
-    assert (told["lag"], told["lost"], told["behind_s"], told["reason"]) == (
+    (described,) = document(capsys)["groups"]
+    assert (described["lag"], described["lost"], described["behind_s"], described["reason"]) == (
         None,
         None,
         None,

@@ -56,9 +56,9 @@ def facts(monkeypatch: pytest.MonkeyPatch) -> Callable[[GroupFacts], None]:
 async def test_json(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFacts], None]) -> None:
     facts(STUCK)
     assert await why.diagnose_group(ConnectionConfig(), "billing", most_s=None, as_json=True) == 0
-    told = capsys.readouterr()
-    assert told.err == "ktui: note: watching the group for up to 55s\n"
-    document = json.loads(told.out)
+    captured = capsys.readouterr()
+    assert captured.err == "ktui: note: watching the group for up to 55s\n"
+    document = json.loads(captured.out)
     (cause,) = document["causes"]
     assert "43 records are waiting" in cause.pop("evidence")
     assert cause == {

@@ -153,9 +153,9 @@ async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_d
         )
         == 4
     )
-    said = "".join(capsys.readouterr())
-    assert "Started reassigning 1 partition." in said
-    assert "Could not reassign others-0" in said
+    output = "".join(capsys.readouterr())
+    assert "Started reassigning 1 partition." in output
+    assert "Could not reassign others-0" in output
 
 
 async def test_a_file_without_moves_moves_nothing(
@@ -180,12 +180,12 @@ def test_every_throttle_is_told_and_what_cannot_be_known_of_it() -> None:
         "throttles": {"1": None, "2": 5000},
         "throttles_not_known": [3, 4],
     }
-    told = list(throttle_notes(throttled, is_moving=False))
-    assert told[:2] == [
+    notes = list(throttle_notes(throttled, is_moving=False))
+    assert notes[:2] == [
         "broker 1 is throttled to an unknown rate",
         "broker 2 is throttled to 5,000 bytes per second",
     ]
-    assert any("could not check whether broker 3 is throttled" in note for note in told)
-    assert any("broker 4 is down" in note for note in told)
-    assert any("topic mv contains an empty entry (,0:1)" in note for note in told)
+    assert any("could not check whether broker 3 is throttled" in note for note in notes)
+    assert any("broker 4 is down" in note for note in notes)
+    assert any("topic mv contains an empty entry (,0:1)" in note for note in notes)
     assert list(throttle_notes(ThrottleStatus({}, (), down=(4,)), is_moving=False)) == []

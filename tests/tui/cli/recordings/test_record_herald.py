@@ -14,14 +14,14 @@ from ktui.tui.cli.recordings.record import _RecordingReporter
 def test_a_login_that_is_not_tried_again_is_told_once(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    told: list[str] = []
-    monkeypatch.setattr("ktui.tui.cli.recordings.record._print_timestamped", told.append)
+    messages: list[str] = []
+    monkeypatch.setattr("ktui.tui.cli.recordings.record._print_timestamped", messages.append)
     file = RecordingFile(tmp_path / "r", limit_bytes=1_000_000)
     herald = _RecordingReporter(file)
     for _ in range(3):
         herald.update(RecorderProgress(0, 0, 0, None), "b1: SASL: refused", has_given_up=True)
     file.close()
-    assert told == [
+    assert messages == [
         "b1: SASL: refused; retrying",
         "authentication failed three times. ktui will retry when the credentials file changes",
     ]

@@ -135,10 +135,10 @@ async def test_a_long_line_is_not_copied_for_each_of_its_pieces() -> None:
 
 async def test_tells_when_nothing_is_waiting() -> None:
     source, sink = os.pipe()
-    asked = threading.Event()
+    request_seen = threading.Event()
 
     def read(most: int) -> bytes:
-        asked.set()
+        request_seen.set()
         return os.read(source, most)
 
     seen = asyncio.Queue[NewRecord | None]()
@@ -186,15 +186,15 @@ def test_only_a_registry_that_was_typed_is_written_by(
     config_path().parent.mkdir(parents=True)
     config_path().write_text("[profiles.a]\nbootstrap_servers = 'h:1'\nschema_registry = 'http://r:3'\n")
     monkeypatch.setenv("KTUI_SCHEMA_REGISTRY", "http://r:4")
-    asked: list[RegistryOptions | None] = []
+    calls: list[RegistryOptions | None] = []
 
     def write(*_: object, by: RegistryOptions | None, **others: object) -> None:
-        asked.append(by)
+        calls.append(by)
 
     monkeypatch.setattr(produce_runner, "produce_lines", write)
     monkeypatch.setattr(produce, "run_command", lambda work: work())
     command_line().main(words, standalone_mode=False)
-    assert asked == [None if url is None else RegistryOptions(url)]
+    assert calls == [None if url is None else RegistryOptions(url)]
 
 
 def test_a_marker_stands_for_null() -> None:

@@ -162,17 +162,17 @@ def view(**given: Any) -> TailSnapshot:
 
 
 def test_the_summary_as_json() -> None:
-    told = tail_json.summary_document(view(), StopReason.END)
-    assert list(told)[:10] == [
+    document = tail_json.summary_document(view(), StopReason.END)
+    assert list(document)[:10] == [
         "seen", "matched", "dropped", "bytes", "partitions_read", "partitions", "partitioner", "samples", "complete",
         "stopped",
     ]  # fmt: skip
-    assert told["partitions_read"] == [4]
-    assert told["from"] == "latest"
+    assert document["partitions_read"] == [4]
+    assert document["from"] == "latest"
     since = view(spec=TailSpec("orders", Since(1_763_902_800_000)))
     assert tail_json.summary_document(since, StopReason.END)["from"] == "2025-11-23T13:00:00.000Z"
-    assert told["partitions"] == 6
-    assert (told["partitioner"], told["samples"], told["complete"]) == ("murmur2", 600, False)
+    assert document["partitions"] == 6
+    assert (document["partitioner"], document["samples"], document["complete"]) == ("murmur2", 600, False)
     assert (
         tail_json.summary_document(view(evidence=PartitionerEvidence()), StopReason.MAX)["complete"] is True
     )

@@ -132,9 +132,9 @@ def test_references_are_told_beside_the_schema() -> None:
             '"Order"\n',
             "ktui: note: references Order: version 1 of item\n",
         )
-        told = document(server, "show", "item")
-        assert isinstance(told, dict)
-        assert told["referenced_by"] == [{"subject": "cart", "version": 1}]
+        report = document(server, "show", "item")
+        assert isinstance(report, dict)
+        assert report["referenced_by"] == [{"subject": "cart", "version": 1}]
 
 
 @pytest.mark.thorough

@@ -67,8 +67,8 @@ WITHOUT = AlterConfig(ConfigOwner.topic("a"), deletes=("retention.ms",))
 def test_several_topics_are_one_change(
     monkeypatch: pytest.MonkeyPatch, words: str, change: Change | None
 ) -> None:
-    asked: list[Change] = []
-    monkeypatch.setattr(run_change, "change_cluster", lambda target, change, **_: asked.append(change))
+    changes: list[Change] = []
+    monkeypatch.setattr(run_change, "change_cluster", lambda target, change, **_: changes.append(change))
     monkeypatch.setattr(change_command, "run_command", lambda work: work())
     ended = CliRunner().invoke(commands.config, [*words.split(), "-b", "h:1"])
-    assert (asked, ended.exit_code) == (([], 2) if change is None else ([change], 0))
+    assert (changes, ended.exit_code) == (([], 2) if change is None else ([change], 0))

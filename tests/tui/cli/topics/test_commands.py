@@ -134,13 +134,13 @@ async def test_list_as_json(stage: Stage, capsys: pytest.CaptureFixture[str]) ->
 
 async def test_list_for_people(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
     assert await list_topics(stage.target, TopicListOptions(exclude_internal=True)) == 0
-    told = capsys.readouterr()
-    assert told.out.splitlines() == [
+    captured = capsys.readouterr()
+    assert captured.out.splitlines() == [
         "TOPIC   PARTITIONS  RF  MIN ISR   SIZE  HEALTH",
         "orders           2   3        2  4.9Ki  ok",
         "short            4   3        2      ?  1 offline",
     ]
-    assert told.err == "ktui: could not read log dirs (broker 3): needs Describe on Cluster\n"
+    assert captured.err == "ktui: could not read log dirs (broker 3): needs Describe on Cluster\n"
 
 
 @pytest.mark.parametrize(
@@ -222,12 +222,12 @@ async def test_describe_for_people_lets_nothing_through_to_the_terminal(
 ) -> None:
     monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
     assert await describe_topics(stage.target, ["orders", "no\x1b[2Jpe"], as_json=False) == 1
-    told = capsys.readouterr()
-    assert "1,234" in told.out
-    assert r"retention.ms=1\x1b[31m" in told.out
-    assert "a.secret=(hidden)" in told.out
-    assert "\x1b" not in told.out + told.err
-    assert r"Topic no\x1b[2Jpe does not exist" in told.err
+    captured = capsys.readouterr()
+    assert "1,234" in captured.out
+    assert r"retention.ms=1\x1b[31m" in captured.out
+    assert "a.secret=(hidden)" in captured.out
+    assert "\x1b" not in captured.out + captured.err
+    assert r"Topic no\x1b[2Jpe does not exist" in captured.err
 
 
 async def create(stage: Stage, words: str) -> int:
@@ -261,9 +261,9 @@ async def test_create_with_leaders_missing_is_not_done(
     stage.admin.takes_effect = False
     stage.admin.on_change = lambda: stage.admin.put("new", ((1,),), leaderless=(0,))
     assert await create(stage, "new --partitions 1 --replication-factor 1") == 4
-    told = capsys.readouterr()
-    assert told.out == ""
-    assert "no leader" in told.err
+    captured = capsys.readouterr()
+    assert captured.out == ""
+    assert "no leader" in captured.err
 
 
 async def test_bad_options_are_one_sentence(stage: Stage) -> None:
@@ -320,9 +320,9 @@ async def test_topics_that_were_not_come_to_are_named(two: Stage, capsys: pytest
     two.admin.delete = only_a  # type: ignore[method-assign]
     with pytest.raises(NoResponseError, match="b was not deleted: no controller"):
         await delete_topics(two.target, ["a", "b", "c"], ["a", "b", "c"])
-    told = capsys.readouterr()
-    assert told.out == "Deleted a.\n"
-    assert told.err.splitlines()[-1] == "ktui: not deleted: c"
+    captured = capsys.readouterr()
+    assert captured.out == "Deleted a.\n"
+    assert captured.err.splitlines()[-1] == "ktui: not deleted: c"
 
 
 @pytest.mark.parametrize("confirmed", [[], ["a"], ["a", "x"], ["a", "B"]])
@@ -342,9 +342,9 @@ async def test_delete_asks_for_each_name_on_a_terminal(
     monkeypatch.setattr(sys, "stdin", io.StringIO(typed))
     monkeypatch.setattr(run_change, "is_interactive", lambda: True)
     assert await delete_topics(two.target, ["a", "b"], []) == 0
-    asked = capsys.readouterr().err
-    assert "a  id AAECAwQFBgcICQoLDA0ODw  1 partition  RF 2  size 4.0 KiB  on cluster cluster-a" in asked
-    assert asked.count("Type the topic name") == 2
+    prompt = capsys.readouterr().err
+    assert "a  id AAECAwQFBgcICQoLDA0ODw  1 partition  RF 2  size 4.0 KiB  on cluster cluster-a" in prompt
+    assert prompt.count("Type the topic name") == 2
 
 
 @pytest.mark.parametrize("typed", ["a\nbb\n", "a\n", "", "a\nyes\n"])
@@ -372,10 +372,10 @@ async def test_a_queued_deletion_is_not_done(two: Stage, capsys: pytest.CaptureF
     two.admin.mode = Mode.ZOOKEEPER
     two.admin.marked["a"] = True
     assert await delete_topics(two.target, ["a"], ["a"]) == 4
-    told = capsys.readouterr()
-    assert told.out == ""
-    assert "queued" in told.err
-    assert "definition was saved to" in told.err
+    captured = capsys.readouterr()
+    assert captured.out == ""
+    assert "queued" in captured.err
+    assert "definition was saved to" in captured.err
 
 
 def test_details_of_a_topic_seen_hold_its_leaders() -> None:

@@ -55,16 +55,16 @@ def typing(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
     """Somebody at a terminal who types these; what was asked."""
 
     def types(*texts: str) -> list[str]:
-        asked: list[str] = []
+        prompts: list[str] = []
         left = list(texts)
 
         def answer(prompt: str) -> str:
-            asked.append(prompt)
+            prompts.append(prompt)
             return left.pop(0)
 
         monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
         monkeypatch.setattr(getpass, "getpass", answer)
-        return asked
+        return prompts
 
     return types
 
@@ -83,9 +83,9 @@ def test_a_password_from_a_file_or_a_command(users: LittleUsers, tmp_path: Path)
 
 
 def test_a_password_is_typed_twice(users: LittleUsers, typing: Callable[..., list[str]]) -> None:
-    asked = typing(NEW, NEW)
+    prompts = typing(NEW, NEW)
     run("set", "bob")
-    assert asked == ["Password: ", "Confirm password: "]
+    assert prompts == ["Password: ", "Confirm password: "]
     assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
     typing(NEW, "another")
     with pytest.raises(ConfigError, match=r"Passwords do not match\. Nothing was changed"):
@@ -112,10 +112,10 @@ def test_a_password_is_typed_twice(users: LittleUsers, typing: Callable[..., lis
 def test_what_is_wrong_is_said_before_a_password_is_asked_for(
     users: LittleUsers, typing: Callable[..., list[str]], words: tuple[str, ...], why: str
 ) -> None:
-    asked = typing()
+    prompts = typing()
     with pytest.raises(click.UsageError, match=why):
         run("set", "bob", *words)
-    assert asked == []
+    assert prompts == []
 
 
 def test_without_a_terminal_nothing_is_asked(users: LittleUsers, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -151,8 +151,8 @@ async def test_a_test_alert_goes_once_to_each_receiver(
             for some in (receivers[:2], receivers[2:])
         ]
         assert (codes, hook.told) == ([0, 2], [("firing", "test")])
-    told = json.loads(capsys.readouterr().out.splitlines()[1])["receivers"]
-    assert [one["error"] for one in told] == ["connection refused", "it exited with status 1"]
+    reported = json.loads(capsys.readouterr().out.splitlines()[1])["receivers"]
+    assert [one["error"] for one in reported] == ["connection refused", "it exited with status 1"]
 
 
 def test_a_dead_cluster_and_one_that_needs_a_person_are_told_of_and_end_nothing(tmp_path: Path) -> None:

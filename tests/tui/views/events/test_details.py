@@ -13,8 +13,8 @@ LOOK = EventTimeFormat(TimeFormatter(is_utc=True, zone=UTC), 1_041.0)
 
 
 def lines(scripted: ScriptedCluster, height: int) -> list[str]:
-    told = event_group_lines(scripted.reducer.timeline.view.stories[-1], LOOK, 80, height)
-    return [plain(line).rstrip(" ─") for line in told]
+    shown = event_group_lines(scripted.reducer.timeline.view.stories[-1], LOOK, 80, height)
+    return [plain(line).rstrip(" ─") for line in shown]
 
 
 def after_a_death() -> ScriptedCluster:
@@ -50,12 +50,12 @@ def test_what_the_table_cuts_stands_whole_below_it() -> None:
     scripted, name = ScriptedCluster(), "long." * 20 + "end"
     scripted.load(topic("orders"))
     scripted.tell(scripted.topics(topic(name)))
-    told = entry_lines(scripted.reducer.timeline.view.stories[-1].entry(0), LOOK, 80)
-    assert max(len(plain(line)) for line in told) <= 80
-    assert name in "".join(plain(line).strip() for line in told)
+    shown = entry_lines(scripted.reducer.timeline.view.stories[-1].entry(0), LOOK, 80)
+    assert max(len(plain(line)) for line in shown) <= 80
+    assert name in "".join(plain(line).strip() for line in shown)
 
 
 def test_only_kraft_has_a_past_that_nobody_recorded() -> None:
-    told = {mode: " ".join(map(plain, earlier_events_hint(mode, is_recorded=False))) for mode in Mode}
-    assert "--metadata-log" in told[Mode.KRAFT]
-    assert "--metadata-log" not in told[Mode.ZOOKEEPER]
+    hints = {mode: " ".join(map(plain, earlier_events_hint(mode, is_recorded=False))) for mode in Mode}
+    assert "--metadata-log" in hints[Mode.KRAFT]
+    assert "--metadata-log" not in hints[Mode.ZOOKEEPER]

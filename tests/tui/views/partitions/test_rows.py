@@ -27,8 +27,8 @@ LOOK = PartitionRowContext(STATES)
 UNREAD = Partition(0, NOT_LOADED, NOT_LOADED, (), (), (), -1)
 
 
-def texts(row: Partition, look: PartitionRowContext = LOOK) -> list[str]:
-    return [plain(cell).rstrip() for cell in partition_row(topic("orders", [row]), row, look).cells]
+def texts(row: Partition, context: PartitionRowContext = LOOK) -> list[str]:
+    return [plain(cell).rstrip() for cell in partition_row(topic("orders", [row]), row, context).cells]
 
 
 def test_a_partition_that_is_well() -> None:

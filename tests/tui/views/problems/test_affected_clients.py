@@ -50,10 +50,10 @@ def felt(
 
 
 def test_those_who_use_what_is_stopped() -> None:
-    told = felt(ProblemSubject(topic="orders"), ProblemKind.PARTITIONS_OFFLINE, ProblemImpact(offline=1))
-    assert told == ["Affects  its producers (consumed by billing and reports)"]
-    told = felt(ProblemSubject(topic="clicks"), ProblemKind.UNDER_MIN_ISR, ProblemImpact(refuse_writes=1))
-    assert told == ["Affects  its producers (no consumer groups)"]
+    result = felt(ProblemSubject(topic="orders"), ProblemKind.PARTITIONS_OFFLINE, ProblemImpact(offline=1))
+    assert result == ["Affects  its producers (consumed by billing and reports)"]
+    result = felt(ProblemSubject(topic="clicks"), ProblemKind.UNDER_MIN_ISR, ProblemImpact(refuse_writes=1))
+    assert result == ["Affects  its producers (no consumer groups)"]
 
 
 def test_whom_kafkas_own_topics_serve() -> None:
@@ -62,36 +62,38 @@ def test_whom_kafkas_own_topics_serve() -> None:
         for name in ("consumer_offsets", "transaction_state")
     ]
     snapshot = kraft([*own, topic("clicks", [partition(0, [2, 3, 1])])])
-    (told,) = felt(ProblemSubject(broker=2), snapshot=snapshot)
-    assert told == "Affects  offset commits and transactions"
-    told = felt(
+    (result,) = felt(ProblemSubject(broker=2), snapshot=snapshot)
+    assert result == "Affects  offset commits and transactions"
+    result = felt(
         ProblemSubject(topic="__consumer_offsets"), ProblemKind.UNDER_MIN_ISR, ProblemImpact(refuse_writes=1)
     )
-    assert told == ["Affects  offset commits"]
-    (told,) = felt(ProblemSubject(broker=2), snapshot=kraft([own[0], topic("orders", [partition(0, [2])])]))
-    assert told == "Affects  offset commits, and producers to orders (consumed by billing and reports)"
+    assert result == ["Affects  offset commits"]
+    (result,) = felt(ProblemSubject(broker=2), snapshot=kraft([own[0], topic("orders", [partition(0, [2])])]))
+    assert result == "Affects  offset commits, and producers to orders (consumed by billing and reports)"
 
 
 def test_what_a_broker_stops_is_found_by_its_topics() -> None:
-    (told,) = felt(ProblemSubject(broker=2))
-    assert told.startswith("Affects  producers to ")
-    assert "orders" in told
-    assert told.endswith("(consumed by billing and reports)")
+    (result,) = felt(ProblemSubject(broker=2))
+    assert result.startswith("Affects  producers to ")
+    assert "orders" in result
+    assert result.endswith("(consumed by billing and reports)")
 
 
 def test_nobody_feels_yet_what_only_the_next_loss_stops() -> None:
-    (told,) = felt(
+    (result,) = felt(
         ProblemSubject(topic="orders"), ProblemKind.UNDER_REPLICATED, ProblemImpact(one_from_refusing=1)
     )
-    assert told.startswith("Affects  no clients yet. One more failure would block its producers (consumed by")
+    assert result.startswith(
+        "Affects  no clients yet. One more failure would block its producers (consumed by"
+    )
 
 
 def test_where_a_group_does_not_get_on() -> None:
-    (told,) = felt(ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK)
-    assert told.startswith("At  payments-2 offset 55, lag 2,593")
+    (result,) = felt(ProblemSubject(group="reports"), ProblemKind.GROUP_STUCK)
+    assert result.startswith("At  payments-2 offset 55, lag 2,593")
     assert felt(ProblemSubject(group="unknown"), ProblemKind.GROUP_STUCK) == []
 
 
 def test_what_a_failed_connector_does_not_bring() -> None:
-    (told,) = felt(ProblemSubject(connector="to-warehouse"), ProblemKind.CONNECTOR_FAILED)
-    assert told == "Affects  JdbcSink is delivering no records from orders"
+    (result,) = felt(ProblemSubject(connector="to-warehouse"), ProblemKind.CONNECTOR_FAILED)
+    assert result == "Affects  JdbcSink is delivering no records from orders"

@@ -111,14 +111,16 @@ def test_without_a_leader_each_controller_stands_there_by_its_own_word() -> None
 
 def test_a_silent_voter_is_gone_and_the_facts_say_what_to_start() -> None:
     seen = unheard(small())
-    asked = (
+    probes = (
         ControllerProbe(101, "10.0.1.101:9093", True),
         ControllerProbe(103, "10.0.1.103:9093", False, NOW - 24, "connection refused"),
     )
-    seen = replace(seen, controllers=asked)
+    seen = replace(seen, controllers=probes)
     assert [plain(row.cells[2]) for row in quorum.rows(seen, UTC, NOW)][2] == "down for 24s"
-    told = "▲ controller 103 is missing (24s): one more failure loses the quorum.  Next: start controller 103"
-    assert told in texts(quorum.summary_lines(seen, UTC, NOW))
+    message = (
+        "▲ controller 103 is missing (24s): one more failure loses the quorum.  Next: start controller 103"
+    )
+    assert message in texts(quorum.summary_lines(seen, UTC, NOW))
 
 
 def unheard(snapshot: ClusterSnapshot) -> ClusterSnapshot:
@@ -152,8 +154,8 @@ def test_a_controller_that_is_not_heard_of_is_behind_unless_the_leader_is_new() 
 def test_a_majority_of_voters_that_are_not_known_is_not_called_none() -> None:
     first, *others = made().voters
     silent = [replace(voter, lag_records=None, caught_up_age_s=None) for voter in others]
-    told = quorum.majority_status(replace(made(), voters=(first, *silent)))
-    assert told == TextRun("majority unknown: 1 of 3 confirmed caught up", Tone.WARN)
+    status = quorum.majority_status(replace(made(), voters=(first, *silent)))
+    assert status == TextRun("majority unknown: 1 of 3 confirmed caught up", Tone.WARN)
 
 
 def test_brokers_that_do_not_answer_are_not_said_to_wait() -> None:

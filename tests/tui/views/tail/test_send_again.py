@@ -53,10 +53,10 @@ async def test_it_is_whole_marked_and_says_who_sees_it_twice(
         await ui.until(lambda: "~ amount: 194 → 1945" in ui.text)
         assert '~ "amount": 1945' in ui.text
         assert '  "order": 1562,' in ui.text
-        said = " ".join(ui.text.replace("│", "").split())
+        text = " ".join(ui.text.replace("│", "").split())
         assert (
             "Groups archiver, billing consume orders and will see this record as well as the original."
-            in said
+            in text
         )
         await ui.press("ctrl+t")
         await ui.until(lambda: "The same key, value and headers" in ui.text)

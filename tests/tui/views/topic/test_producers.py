@@ -28,11 +28,11 @@ WRITER = TopicProducer(
 )
 
 
-def answer(monkeypatch: pytest.MonkeyPatch, told: TopicProducers | AdapterError) -> None:
+def answer(monkeypatch: pytest.MonkeyPatch, result: TopicProducers | AdapterError) -> None:
     async def fetch(*_: Any, **__: Any) -> TopicProducers:
-        if isinstance(told, AdapterError):
-            raise told
-        return told
+        if isinstance(result, AdapterError):
+            raise result
+        return result
 
     async def details(*_: Any, **__: Any) -> TopicDetails:
         return TopicDetails()

@@ -42,7 +42,7 @@ def test_no_retention_where_no_record_is_deleted_for_its_age() -> None:
 
 
 def test_settings_also_in_words() -> None:
-    said = {
+    expected = {
         ("retention.ms", "604800000"): "7d",
         ("retention.ms", "-1"): "no limit",
         ("flush.ms", "9223372036854775807"): "no limit",
@@ -53,7 +53,9 @@ def test_settings_also_in_words() -> None:
         ("compression.type", "producer"): "",
         ("flush.messages", "10000"): "",
     }
-    assert {(name, value): configuration.format_config_units(name, value) for name, value in said} == said
+    assert {
+        (name, value): configuration.format_config_units(name, value) for name, value in expected
+    } == expected
 
 
 def test_facts_of_a_topic_in_trouble() -> None:
@@ -69,15 +71,15 @@ def test_what_is_not_known_of_a_topic() -> None:
 
 
 def test_partitions_with_offsets_once_they_are_known() -> None:
-    look = PartitionRowContext(with_topic=False)
+    context = PartitionRowContext(with_topic=False)
     keys = [spec.key for spec in COLUMNS]
-    before = TopicPartitionRows(SHORT, look, None)
+    before = TopicPartitionRows(SHORT, context, None)
     assert before.count == 2
     assert before.index_of(1) == 1
     assert before.index_of(2) is None
     assert [plain(cell) for cell in before.row(0).cells][-3:] == ["?", "?", "?"]
     details = TopicDetails({0: 10}, {0: 1_234_567}, {1: (3,)})
-    rows = TopicPartitionRows(SHORT, look, details)
+    rows = TopicPartitionRows(SHORT, context, details)
     shown = dict(zip(keys, map(plain, rows.row(0).cells), strict=True))
     assert (shown["partition"], shown["end"], shown["start"], shown["eligible"]) == (
         "0",

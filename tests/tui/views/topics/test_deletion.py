@@ -58,14 +58,14 @@ def test_a_topic_in_use_is_told_as_such() -> None:
 
 
 def test_only_a_topic_without_records_is_called_so() -> None:
-    def told(impact: TopicImpact) -> str:
+    def impact_text(impact: TopicImpact) -> str:
         return card(plan(impact=impact))[2].removeprefix("? msg/s now   ")
 
-    assert told(TopicImpact(1, 1, is_empty=True, offsets=0)) == "no records"
-    assert told(TopicImpact(1, 1, offsets=1_000_000)) == "newest record ?   1,000,000 offsets"
-    assert told(TopicImpact(1, 1)) == "newest record ?"
+    assert impact_text(TopicImpact(1, 1, is_empty=True, offsets=0)) == "no records"
+    assert impact_text(TopicImpact(1, 1, offsets=1_000_000)) == "newest record ?   1,000,000 offsets"
+    assert impact_text(TopicImpact(1, 1)) == "newest record ?"
     dated = TopicImpact(1, 1, last_write_ms=int((NOW + 7200) * 1000), offsets=1)
-    assert told(dated) == "newest record dated in the future   1 offset"
+    assert impact_text(dated) == "newest record dated in the future   1 offset"
     assert not any("written to" in text for text in card(plan(impact=dated)))
 
 

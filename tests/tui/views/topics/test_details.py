@@ -82,5 +82,5 @@ def test_a_connector_that_writes_is_named_and_says_so_when_it_failed() -> None:
     failed = replace(source, name="from-erp", state=FAILED)
     sink = replace(source, name="to-s3", kind="sink")
     around = replace(AROUND, connectors=ConnectorsSnapshot((source, failed, sink)))
-    told = [line.strip() for line in texts(topic("orders", 3), 80, 20, around) if "Written" in line]
-    assert told == ["Written by connector from-erp, which has failed", "Written by connector from-db"]
+    lines = [line.strip() for line in texts(topic("orders", 3), 80, 20, around) if "Written" in line]
+    assert lines == ["Written by connector from-erp, which has failed", "Written by connector from-db"]

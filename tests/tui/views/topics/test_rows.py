@@ -21,8 +21,8 @@ RATE_UNKNOWN = "?"
 LOOK = rows.TopicRowContext({"orders": 12 * 1024**3, "invoices": 0})
 
 
-def texts(one: rows.Topic, look: rows.TopicRowContext = LOOK) -> list[str]:
-    return [plain(cell) for cell in rows.topic_row(one, look).cells]
+def texts(one: rows.Topic, context: rows.TopicRowContext = LOOK) -> list[str]:
+    return [plain(cell) for cell in rows.topic_row(one, context).cells]
 
 
 def test_a_row() -> None:
@@ -43,11 +43,15 @@ def test_a_row() -> None:
 
 
 def test_what_a_day_brings_at_this_rate() -> None:
-    day, look = (
+    day, context = (
         [spec.key for spec in rows.COLUMNS].index("day"),
         rows.TopicRowContext(rates=RateRenderer(busy())),
     )
-    assert [texts(topic(name), look)[day] for name in ("orders", "invoices", "other")] == ["+31Gi", "0", "?"]
+    assert [texts(topic(name), context)[day] for name in ("orders", "invoices", "other")] == [
+        "+31Gi",
+        "0",
+        "?",
+    ]
 
 
 def test_unknown_empty_and_forbidden_sizes_look_different() -> None:
@@ -76,18 +80,18 @@ def test_marks_and_words_of_a_row() -> None:
 def test_one_copy_is_said_where_there_could_be_more() -> None:
     alone = topic("audit", [partition(0, [1])])
     snapshot = kraft([alone, topic("orders")])
-    look = rows.TopicRowContext.from_snapshot(snapshot, ProblemDetector().check(snapshot, now=NOW))
-    assert texts(alone, look)[2:5] == ["1 ▲", "2", " RF 1"]
-    assert texts(topic("orders"), look)[2:5] == ["3", "2", " ok"]
+    context = rows.TopicRowContext.from_snapshot(snapshot, ProblemDetector().check(snapshot, now=NOW))
+    assert texts(alone, context)[2:5] == ["1 ▲", "2", " RF 1"]
+    assert texts(topic("orders"), context)[2:5] == ["3", "2", " ok"]
     single = replace(snapshot, brokers=snapshot.brokers[:1])
-    look = rows.TopicRowContext.from_snapshot(single, ProblemDetector().check(single, now=NOW))
-    assert texts(alone, look)[2:5] == ["1", "2", " ok"]
+    context = rows.TopicRowContext.from_snapshot(single, ProblemDetector().check(single, now=NOW))
+    assert texts(alone, context)[2:5] == ["1", "2", " ok"]
 
 
 def test_one_copy_that_the_list_of_problems_does_not_tell_has_no_sign() -> None:
     snapshot = kraft([topic("audit", [partition(0, [1])])])
-    look = rows.TopicRowContext.from_snapshot(snapshot, ProblemsSnapshot())
-    assert texts(topic("audit", [partition(0, [1])]), look)[2:5] == ["1", "2", " RF 1"]
+    context = rows.TopicRowContext.from_snapshot(snapshot, ProblemsSnapshot())
+    assert texts(topic("audit", [partition(0, [1])]), context)[2:5] == ["1", "2", " RF 1"]
 
 
 def test_columns_are_no_wider_than_what_they_hold() -> None:

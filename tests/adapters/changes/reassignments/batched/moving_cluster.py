@@ -80,9 +80,9 @@ class MovingCluster(FakeAdmin):
 
     @property
     def context(self) -> ApplyContext:
-        def report(sentence: str) -> None:
-            self.reports.append(sentence)
-            self.on_report(sentence)
+        def report(message: str) -> None:
+            self.reports.append(message)
+            self.on_report(message)
 
         return ApplyContext(
             self, WaitPolicy(self.wait_s, 0.0001), 5.0, lambda progress: report(progress.sentence)

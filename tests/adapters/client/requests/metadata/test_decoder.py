@@ -82,26 +82,28 @@ def expected_rows(version: int, kio_topic: Any) -> list[Partition]:
 @pytest.mark.parametrize("seed", range(4))
 def test_reads_what_kio_reads(version: int, seed: int) -> None:
     data = answer(version, random_topics(random.Random(seed), 60))
-    told, oracle = whole(MetadataDecoder(), data, version), read_by_kio(version, data)
-    by_name = {state.name: state for state in told.changed}
+    result, oracle = whole(MetadataDecoder(), data, version), read_by_kio(version, data)
+    by_name = {state.name: state for state in result.changed}
     assert set(by_name) == {one.name for one in oracle.topics}
     for one in oracle.topics:
         state = by_name[one.name]
         assert rows(state) == expected_rows(version, one)
         assert state.id == (one.topic_id.bytes if version >= 10 else None)
         assert state.is_internal == one.is_internal
-    assert [(b.id, b.host, b.port, b.rack) for b in told.header.brokers] == [
+    assert [(b.id, b.host, b.port, b.rack) for b in result.header.brokers] == [
         (b.node_id, b.host, b.port, b.rack) for b in oracle.brokers
     ]
-    assert told.header.cluster_id == (oracle.cluster_id if version >= 2 else None)
-    assert told.header.controller_id == oracle.controller_id
+    assert result.header.cluster_id == (oracle.cluster_id if version >= 2 else None)
+    assert result.header.controller_id == oracle.controller_id
 
 
 @pytest.mark.parametrize("version", [1, 8, 12])
 def test_more_replicas_than_fit_in_a_byte(version: int) -> None:
     many = tuple(range(200))
-    told = whole(MetadataDecoder(), answer(version, [T("t", (P(0, replicas=many, isr=many), P(1)))]), version)
-    assert [(row.replicas, row.isr) for row in rows(told.changed[0])] == [
+    result = whole(
+        MetadataDecoder(), answer(version, [T("t", (P(0, replicas=many, isr=many), P(1)))]), version
+    )
+    assert [(row.replicas, row.isr) for row in rows(result.changed[0])] == [
         (many, many),
         ((1, 2, 3), (1, 2, 3)),
     ]
@@ -121,17 +123,17 @@ def test_only_what_changed_is_told() -> None:
     whole(decoder, answer(LATEST, topics))
     topics[2] = topic("c", 3, leader=2)
     topics[5] = topic("f", 4)
-    told = whole(decoder, answer(LATEST, topics))
-    assert sorted(state.name for state in told.changed) == ["c", "f"]
-    assert told.removed == []
+    result = whole(decoder, answer(LATEST, topics))
+    assert sorted(state.name for state in result.changed) == ["c", "f"]
+    assert result.removed == []
 
 
 def test_order_does_not_matter() -> None:
     decoder, topics = MetadataDecoder(), [topic(f"t{n}", 3) for n in range(50)]
     whole(decoder, answer(LATEST, topics))
     random.Random(3).shuffle(topics)
-    told = whole(decoder, answer(LATEST, topics))
-    assert (told.changed, told.removed) == ([], [])
+    result = whole(decoder, answer(LATEST, topics))
+    assert (result.changed, result.removed) == ([], [])
 
 
 @pytest.mark.thorough_except("0", "1", "2", "3")
@@ -153,45 +155,45 @@ def test_any_sequence_of_answers_adds_up(seed: int) -> None:
             cluster = {one.name: one for one in order}
         if rng.random() < 0.2:
             version = rng.choice((8, 12, 13))
-        told = whole(decoder, answer(version, order), version)
-        for name in told.removed:
+        result = whole(decoder, answer(version, order), version)
+        for name in result.removed:
             del known[name]
-        known |= {state.name: rows(state) for state in told.changed}
+        known |= {state.name: rows(state) for state in result.changed}
         fresh = whole(MetadataDecoder(), answer(version, order), version)
         assert known == {state.name: rows(state) for state in fresh.changed}
 
 
 def test_a_partition_without_a_leader_is_offline_and_one_without_a_listener_is_unknown() -> None:
     parts = (P(0), P(1, leader=-1, error=5), P(2, leader=-1, error=72), P(3, leader=2, error=9))
-    told = whole(MetadataDecoder(), answer(LATEST, [T("t", parts)]))
-    assert [row.leader for row in rows(told.changed[0])] == [1, NO_LEADER, NOT_LOADED, 2]
-    assert told.partition_errors == {72: 1, 9: 1}
+    result = whole(MetadataDecoder(), answer(LATEST, [T("t", parts)]))
+    assert [row.leader for row in rows(result.changed[0])] == [1, NO_LEADER, NOT_LOADED, 2]
+    assert result.partition_errors == {72: 1, 9: 1}
 
 
 def test_errors_stand_until_the_topic_changes() -> None:
     decoder = MetadataDecoder()
     ill = answer(LATEST, [topic("a", 2), T("b", error=29), T("c", (P(0, leader=-1, error=72),))])
     for _ in range(2):
-        told = whole(decoder, ill)
-        assert (told.topic_errors, told.partition_errors) == ({"b": 29}, {72: 1})
-    told = whole(decoder, answer(LATEST, [topic("a", 2), topic("b", 1), topic("c", 1)]))
-    assert (told.topic_errors, told.partition_errors) == ({}, {})
-    assert sorted(state.name for state in told.changed) == ["b", "c"]
+        result = whole(decoder, ill)
+        assert (result.topic_errors, result.partition_errors) == ({"b": 29}, {72: 1})
+    result = whole(decoder, answer(LATEST, [topic("a", 2), topic("b", 1), topic("c", 1)]))
+    assert (result.topic_errors, result.partition_errors) == ({}, {})
+    assert sorted(state.name for state in result.changed) == ["b", "c"]
     whole(decoder, ill)
-    told = whole(decoder, answer(LATEST, [topic("a", 2)]))
-    assert (told.topic_errors, told.partition_errors, sorted(told.removed)) == ({}, {}, ["b", "c"])
+    result = whole(decoder, answer(LATEST, [topic("a", 2)]))
+    assert (result.topic_errors, result.partition_errors, sorted(result.removed)) == ({}, {}, ["b", "c"])
 
 
 def test_a_topic_with_an_error_is_neither_changed_nor_removed() -> None:
     decoder = MetadataDecoder()
     whole(decoder, answer(LATEST, [topic("a", 2), topic("b", 2)]))
-    told = whole(decoder, answer(LATEST, [topic("a", 2), T("b", error=5)]))
-    assert (told.changed, told.removed, told.topic_errors) == ([], [], {"b": 5})
+    result = whole(decoder, answer(LATEST, [topic("a", 2), T("b", error=5)]))
+    assert (result.changed, result.removed, result.topic_errors) == ([], [], {"b": 5})
 
 
 def test_missing_partitions_are_not_loaded() -> None:
-    told = whole(MetadataDecoder(), answer(LATEST, [T("t", (P(3), P(1)))]))
-    assert [row.is_loaded for row in rows(told.changed[0])] == [False, True, False, True]
+    result = whole(MetadataDecoder(), answer(LATEST, [T("t", (P(3), P(1)))]))
+    assert [row.is_loaded for row in rows(result.changed[0])] == [False, True, False, True]
 
 
 @pytest.mark.parametrize("indexes", [(0, 0), (0, -1), (2_000_000,), (0, 2_000_000)])
@@ -226,8 +228,8 @@ def test_an_error_of_the_whole_answer_leaves_all_as_it_was() -> None:
     with pytest.raises(RequestError, match="bootstrap") as caught:
         whole(decoder, answer(LATEST, [], error=129))
     assert caught.value.name == "REBOOTSTRAP_REQUIRED"
-    told = whole(decoder, good)
-    assert (told.changed, told.removed) == ([], [])
+    result = whole(decoder, good)
+    assert (result.changed, result.removed) == ([], [])
 
 
 def test_forgetting_tells_all_topics_again() -> None:
@@ -241,17 +243,17 @@ def test_named_topics_leave_the_whole_alone() -> None:
     decoder, data = MetadataDecoder(), answer(LATEST, [topic("a", 3), topic("b", 3)])
     whole(decoder, data)
     part = RawMetadata(LATEST, answer(LATEST, [topic("a", 3, leader=2), T("x", error=3, id=None)]))
-    told = run_steps_sync(decoder.decode_named(part))
-    assert [state.name for state in told.topics] == ["a"]
-    assert told.topic_errors == {"x": 3}
+    result = run_steps_sync(decoder.decode_named(part))
+    assert [state.name for state in result.topics] == ["a"]
+    assert result.topic_errors == {"x": 3}
     again = whole(decoder, data)
     assert (again.changed, again.removed) == ([], [])
 
 
 def test_authorised_operations_are_told_where_asked_for() -> None:
     bits = 1 << 3 | 1 << 8
-    told = named(answer(LATEST, [T("a", (P(0),), operations=bits), topic("b", 1)]))
-    assert told.operations == {"a": {AclOperation.READ, AclOperation.DESCRIBE}}
+    result = named(answer(LATEST, [T("a", (P(0),), operations=bits), topic("b", 1)]))
+    assert result.operations == {"a": {AclOperation.READ, AclOperation.DESCRIBE}}
 
 
 def test_a_topic_of_many_partitions_is_read_in_steps() -> None:
@@ -264,11 +266,11 @@ def test_a_topic_of_many_partitions_is_read_in_steps() -> None:
         try:
             next(steps)
         except StopIteration as stop:
-            told = stop.value
+            result = stop.value
             break
         count += 1
     assert count >= 2
-    assert sorted(len(rows(state)) for state in told.changed) == [5000, 30_000]
+    assert sorted(len(rows(state)) for state in result.changed) == [5000, 30_000]
 
 
 def test_no_controller_is_told_as_none() -> None:
@@ -298,9 +300,9 @@ def test_a_broker_that_is_down_makes_no_answer_dear() -> None:
 def test_topics_are_heard_of_while_the_rest_is_read() -> None:
     topics, parts = random_topics(random.Random(5), 2_000), []
     steps = MetadataDecoder().decode_all(RawMetadata(LATEST, answer(LATEST, topics)), parts.append)
-    told = run_steps_sync(steps)
+    result = run_steps_sync(steps)
     assert len(parts) > 2
-    assert [state for part in parts for state in part] == told.changed
+    assert [state for part in parts for state in part] == result.changed
 
 
 @pytest.mark.parametrize("version", VERSIONS)

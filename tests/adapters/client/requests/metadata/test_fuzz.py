@@ -62,8 +62,8 @@ def test_broken_bytes_never_make_a_wrong_row(version: int) -> None:
         data = answer(version, random_topics(rng, rng.choice((1, 3, 5))))
         for _ in range(MUTATIONS):
             broken = mutated(rng, data)
-            told, oracle = decoded(version, broken), by_kio(version, broken)
-            if told is None or oracle is None:
+            result, oracle = decoded(version, broken), by_kio(version, broken)
+            if result is None or oracle is None:
                 continue
             read += 1
             expected: dict[str, Any] = {}
@@ -72,7 +72,7 @@ def test_broken_bytes_never_make_a_wrong_row(version: int) -> None:
                     expected[one.name] = expected_rows(version, one)
             rows = {
                 state.name: [row for row in partitions(state.table) if row.is_loaded]
-                for state in told.changed
+                for state in result.changed
             }
             known = {name: [row for row in rows if row.is_loaded] for name, rows in expected.items()}
             assert rows == known

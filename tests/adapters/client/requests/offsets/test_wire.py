@@ -51,8 +51,8 @@ def test_requests_are_what_kio_reads(version: int) -> None:
     request, size = entity_reader(load_request_schema(LIST_OFFSETS, version))(encode(version, entries), 0)
     assert size == len(encode(version, entries))
     assert request.replica_id == -1
-    asked = [(t.name, [p.partition_index for p in t.partitions]) for t in request.topics]
-    assert asked == [(name, list(indexes)) for name, indexes in entries]
+    requested = [(t.name, [p.partition_index for p in t.partitions]) for t in request.topics]
+    assert requested == [(name, list(indexes)) for name, indexes in entries]
     assert {p.timestamp for t in request.topics for p in t.partitions} == {-1}
     if version >= 2:
         assert request.isolation_level == 0
@@ -66,10 +66,10 @@ def test_answers_are_read_as_kio_reads_them(version: int) -> None:
     for count in (0, 1, 2, 9, 150):
         topics = random_topics(rng, count)
         data = answer(version, topics, throttle_ms=77)
-        told = decoded(version, data)
-        assert told is not None
-        assert as_rows(told.answer) == as_kio_has_it(version, read_by_kio(version, data))
-        assert told.answer.throttle_ms == (77 if version >= 2 else 0)
+        result = decoded(version, data)
+        assert result is not None
+        assert as_rows(result.answer) == as_kio_has_it(version, read_by_kio(version, data))
+        assert result.answer.throttle_ms == (77 if version >= 2 else 0)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
@@ -80,10 +80,10 @@ def test_broken_bytes_are_refused_or_read_as_kio_does(version: int) -> None:
         data = answer(version, random_topics(rng, rng.choice((1, 2, 4))))
         for _ in range(MUTATIONS):
             broken = mutated(rng, data)
-            told, oracle = decoded(version, broken), by_kio(version, broken)
-            if told is not None and oracle is not None:
+            result, oracle = decoded(version, broken), by_kio(version, broken)
+            if result is not None and oracle is not None:
                 read += 1
-                assert as_rows(told.answer) == as_kio_has_it(version, oracle)
+                assert as_rows(result.answer) == as_kio_has_it(version, oracle)
     assert read > MUTATIONS // 10
 
 
@@ -98,10 +98,10 @@ def test_tagged_fields_are_passed_over() -> None:
     plain = answer(9, [("a", [Row(0, 5), Row(1, 6)])])
     first_entry_ends = plain.index(b"a") + 2 + offsets_format(9).width
     tagged = plain[: first_entry_ends - 1] + b"\x01\x00\x02hi" + plain[first_entry_ends:]
-    told = decoded(9, tagged)
-    assert told is not None
-    assert told.has_tags
-    assert [row[3] for row in as_rows(told.answer)] == [5, 6]
+    result = decoded(9, tagged)
+    assert result is not None
+    assert result.has_tags
+    assert [row[3] for row in as_rows(result.answer)] == [5, 6]
 
 
 @pytest.mark.parametrize("version", VERSIONS)
@@ -115,10 +115,10 @@ def test_answers_that_differ_in_their_offsets_share_their_rows(version: int) -> 
             for n, partitions in topics
         ]
         data = answer(version, moved, throttle_ms=number)
-        told = run_steps_sync(answers.decode(data))
-        assert as_rows(told) == as_kio_has_it(version, read_by_kio(version, data))
-        assert told.throttle_ms == (number if version >= 2 else 0)
-        rows.append(told.rows)
+        result = run_steps_sync(answers.decode(data))
+        assert as_rows(result) == as_kio_has_it(version, read_by_kio(version, data))
+        assert result.throttle_ms == (number if version >= 2 else 0)
+        rows.append(result.rows)
     assert rows[1] is rows[2] is rows[3] is rows[4]
 
 
@@ -137,9 +137,9 @@ def test_an_answer_that_differs_in_more_is_read_from_the_start(what: str, other:
     usual = answer(9, [("a", [Row(0, 1), Row(1, 1)]), ("b", [Row(0, 1)])])
     for _ in range(3):
         first = run_steps_sync(answers.decode(usual))
-    told = run_steps_sync(answers.decode(answer(9, other)))
-    assert told.rows is not first.rows
-    assert as_rows(told) == as_kio_has_it(9, read_by_kio(9, answer(9, other)))
+    result = run_steps_sync(answers.decode(answer(9, other)))
+    assert result.rows is not first.rows
+    assert as_rows(result) == as_kio_has_it(9, read_by_kio(9, answer(9, other)))
     assert as_rows(run_steps_sync(answers.decode(usual))) == as_rows(first)
 
 
