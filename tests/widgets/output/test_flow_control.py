@@ -78,7 +78,7 @@ def test_an_answer_counts_for_all_frames_before_it_and_a_lost_one_is_not_waited_
     way.acknowledge(2, 0.0)
     assert way.has_room
     assert not way.has_pending
-    way.question(5_000)
+    way.register_frame(5_000)
     way.give_up()
     assert way.has_room
-    assert way.question(5_000)
+    assert way.register_frame(5_000)
