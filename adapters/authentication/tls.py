@@ -14,6 +14,7 @@ from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 
+_MFD_CLOEXEC = 1
 _DESCRIPTORS = Path("/proc/self/fd")
 _PRIVATE_KEY = re.compile(r"-{5}BEGIN ([A-Z0-9 ]*PRIVATE KEY)-{5}.*?-{5}END \1-{5}\n?", re.DOTALL)
 
@@ -86,8 +87,8 @@ def _temporary_key_file(pem: str, password: str) -> Iterator[tuple[str, str]]:
 
     On Linux the file is in memory. Elsewhere it is a private temporary file, in which the key is always encrypted.
     """
-    if hasattr(os, "memfd_create") and _DESCRIPTORS.exists():
-        with os.fdopen(os.memfd_create("identity"), "wb") as memory:
+    if _DESCRIPTORS.exists() and (descriptor := _create_memory_file()) is not None:
+        with os.fdopen(descriptor, "wb") as memory:
             memory.write(pem.encode())
             memory.flush()
             yield str(_DESCRIPTORS / str(memory.fileno())), password
@@ -99,6 +100,20 @@ def _temporary_key_file(pem: str, password: str) -> Iterator[tuple[str, str]]:
         file.write(pem.encode())
         file.flush()
         yield file.name, password
+
+
+def _create_memory_file() -> int | None:
+    """Return the descriptor of a new file in memory, or None if the system has no such files."""
+    if hasattr(os, "memfd_create"):
+        return os.memfd_create("identity")
+    # A Python built for an old glibc, such as the bundle's, lacks the function even if the host's glibc has it.
+    try:
+        import ctypes
+
+        descriptor: int = ctypes.CDLL(None).memfd_create(b"identity", _MFD_CLOEXEC)
+    except (ImportError, AttributeError):
+        return None
+    return descriptor if descriptor >= 0 else None
 
 
 def _with_encrypted_key(pem: str, password: str) -> tuple[str, str]:

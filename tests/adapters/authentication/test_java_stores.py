@@ -301,7 +301,12 @@ def test_without_memory_files_pem_keys_are_protected_too(written: list[str]) -> 
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs memfd_create")
-def test_on_linux_a_key_needs_no_file_system(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+@pytest.mark.parametrize("is_portable_build", [False, True])
+def test_on_linux_a_key_needs_no_file_system(
+    is_portable_build: bool, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    if is_portable_build:
+        monkeypatch.delattr("os.memfd_create", raising=False)
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path / "missing"))
     create_ssl_context(settings(VARIANTS["jks-rsa"].properties()))
 
