@@ -63,7 +63,8 @@ def test_one_is_understood_its_record_read_and_restarted_with_few_keys(
     connect.wait_for(FAILING_SINK, "RUNNING", "FAILED")
     command = ktui("-b", connect.sandbox.bootstrap_servers, *connect.at)
     with Terminal(command, env={"XDG_STATE_HOME": str(tmp_path)}) as terminal:
-        terminal.wait_for(f"connector {FAILING_SINK} has failed tasks")
+        # The header shows the problem a moment before the panel that `enter` acts on.
+        terminal.wait_for(row(f"connector {FAILING_SINK} has failed tasks", "ongoing"))
         terminal.press("enter")
         terminal.wait_for("task 0 failed: Unrecognized token 'shipment'")
         terminal.wait_for(row("[tasks]", "enter: show failing record"))
