@@ -11,6 +11,7 @@ from typing import Final
 from ktui.adapters.authentication.credential_files import credential_file_digest
 from ktui.adapters.authentication.security import PasswordLogin, Security
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.login_backoff import Clock
 from ktui.aliases import method_aliases
 
@@ -52,7 +53,7 @@ class CredentialReloader:
             self._next_at = self._clock() + RELOAD_INTERVAL_S
             self._pending_reload = daemon_thread.start(work, "reload the credentials")
         reload = self._pending_reload
-        outcome = await asyncio.shield(reload)
+        outcome = await shielded(reload)
         if self._pending_reload is reload:
             self._pending_reload = None
         if isinstance(outcome, Exception):  # The file may be in the middle of being written.

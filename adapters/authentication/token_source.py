@@ -13,6 +13,7 @@ from ktui.adapters.authentication.msk_iam import generate_msk_token
 from ktui.adapters.authentication.oauth import FetchedToken, TokenError, redacted_token_url, token_expiry
 from ktui.adapters.authentication.security import AwsLogin, OAuthLogin, Security, TlsSettings
 from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.aliases import method_aliases
@@ -77,7 +78,7 @@ class TokenSource:
                 raise self._failure.with_traceback(None) from None
             self._pending_fetch = daemon_thread.start(lambda: self._fetch(host), "fetch a token")
             self._pending_fetch.add_done_callback(self._cache_result)
-        outcome = await asyncio.shield(self._pending_fetch)
+        outcome = await shielded(self._pending_fetch)
         if isinstance(outcome, Exception):
             raise self._as_token_error(outcome)
         return outcome[0]

@@ -1,4 +1,4 @@
-"""Runs independent requests together, so that they share a round trip."""
+"""Variants of `asyncio.gather` and `asyncio.shield` that clean up after a failure or a cancellation."""
 
 from __future__ import annotations
 
@@ -24,3 +24,17 @@ async def gather_pair(first: Awaitable[T], second: Awaitable[U]) -> tuple[T, U]:
     """Return both results, as `gather_all` does."""
     results: list[Any] = await gather_all((first, second))
     return results[0], results[1]
+
+
+async def shielded(future: asyncio.Future[T]) -> T:
+    """Return the future's result. If the caller is cancelled, the future continues, and its error is ignored.
+
+    In Python 3.14, `asyncio.shield` reports that error as unhandled, even if it is only a closed connection.
+    """
+    if not future.done():
+        try:
+            await asyncio.wait((future,))
+        except asyncio.CancelledError:
+            future.add_done_callback(lambda done: done.cancelled() or done.exception())
+            raise
+    return future.result()

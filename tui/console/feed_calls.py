@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, TypeVar
 
+from ktui.adapters.common.concurrency import shielded
 from ktui.tui.console.feed import FeedPort
 
 if TYPE_CHECKING:
@@ -16,4 +17,4 @@ T = TypeVar("T")
 
 async def run_on_feed(feed: FeedPort, work: Callable[[LiveCluster], Awaitable[T]]) -> T:
     """Run `work` on the feed's thread and return its result. The work continues even if the caller is cancelled."""
-    return await asyncio.shield(asyncio.wrap_future(feed.submit(work)))
+    return await shielded(asyncio.wrap_future(feed.submit(work)))

@@ -17,6 +17,7 @@ from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress
 from ktui.adapters.changes.registry import operation_for
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.aliases import method_aliases
 from ktui.tui.console.feed_calls import run_on_feed
@@ -185,7 +186,7 @@ class ChangeDialog(ConfirmName):
         """Wait for the plan and display it, or display the error that prevented planning."""
         settings = self._state.settings
         try:
-            plan = await asyncio.shield(planning)
+            plan = await shielded(planning)
         except AdapterError as error:
             where = target_line(self._subject, settings.name, settings.environment)
             self.set_body((where, (TextRun(f"✕ {safe(str(error))}", Tone.BAD),)))
@@ -218,7 +219,7 @@ class ChangeDialog(ConfirmName):
         """Apply the planned change on the feed's thread and report the outcome."""
         try:
             assert self._planning is not None
-            plan = await asyncio.shield(self._planning)
+            plan = await shielded(self._planning)
             outcome = await run_on_feed(self._state.feed, lambda cluster: self._send(cluster, plan))
             self.is_done = outcome.is_done
             self._state.changes_done += outcome.is_done

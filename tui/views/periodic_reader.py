@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, Generic, TypeVar
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError
 from ktui.aliases import method_aliases
 from ktui.tui.console.state import ConsoleState
@@ -113,7 +114,7 @@ class PeriodicReader(Generic[T]):
         """Wait for a request, store its result or error, and notify the owner."""
         started_at = self._state.monotonic()
         try:
-            self.value, self.error = await asyncio.shield(asyncio.wrap_future(request)), None
+            self.value, self.error = await shielded(asyncio.wrap_future(request)), None
             self._received_at = self._state.monotonic()
         except AdapterError as error:
             if self.error is None:

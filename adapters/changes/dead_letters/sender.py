@@ -25,6 +25,7 @@ from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, best_eff
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
@@ -318,7 +319,7 @@ class DeadLetterSender:
         self._next_send_at = time.monotonic() + len(batch) / self._change.rate
         storing = asyncio.ensure_future(self._write_batch(batch))
         try:
-            written = await asyncio.shield(storing)
+            written = await shielded(storing)
         except asyncio.CancelledError:
             # An open transaction would block the target's consumers.
             await best_effort(storing, within_s=BEST_EFFORT_TIMEOUT_S)

@@ -22,6 +22,7 @@ from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy, OpenConnection
 from ktui.adapters.client.connections.timeouts import ResponseDeadline, bind_timeouts, sliding_timeout
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import (
     ConnectionLostError,
     NoResponseError,
@@ -346,7 +347,7 @@ class LaneConnection:
         if permit is not None:
             sent = self._guard.send(permit, connection, request)
             try:
-                return await asyncio.shield(sent)
+                return await shielded(sent)
             except asyncio.CancelledError:
                 self._detach()
                 sent.add_done_callback(partial(_discard_connection, connection))
@@ -355,7 +356,7 @@ class LaneConnection:
             return await connection.exchange(request)
         self._bulk_request = asyncio.ensure_future(connection.exchange(request))
         try:
-            return await asyncio.shield(self._bulk_request)
+            return await shielded(self._bulk_request)
         except asyncio.CancelledError:
             self._bulk_request.add_done_callback(partial(_discard_connection, connection))
             raise

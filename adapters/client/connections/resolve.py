@@ -9,6 +9,7 @@ from typing import Any, TypeAlias
 
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import shielded
 
 SockAddr: TypeAlias = tuple[Any, ...]
 """An address for `socket.connect`. Its shape depends on the address family."""
@@ -32,7 +33,7 @@ class Resolver:
             lookup = daemon_thread.start(partial(_getaddrinfo, address, 0), f"resolve {address.host}")
             self._pending[address] = lookup
             lookup.add_done_callback(lambda _: self._pending.pop(address, None))
-        outcome = await asyncio.shield(lookup)
+        outcome = await shielded(lookup)
         if isinstance(outcome, Exception):
             raise outcome
         return outcome

@@ -13,6 +13,7 @@ from ktui.adapters.client.connections.dial import DialProgress, dial
 from ktui.adapters.client.connections.resolve import Resolver
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind, TunnelConnectError
 from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui.aliases import method_aliases
@@ -79,7 +80,7 @@ async def _open_through_tunnel(
         partial(via.open, address, timeout_s * _TUNNEL_TIMEOUT_SHARE), f"reach {address}"
     )
     try:
-        outcome = await asyncio.shield(opening)
+        outcome = await shielded(opening)
     except asyncio.CancelledError:
         opening.add_done_callback(_close_late_socket)
         raise

@@ -13,6 +13,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.offsets.search import search_offsets
 from ktui.adapters.client.types import OffsetSearch, OffsetSpec, TopicPartition
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError
 
 MIN_BATCH: Final = 10
@@ -58,11 +59,11 @@ class PacedBroker:
         """Look up a timestamp or an `OffsetSpec`, after any pause. Raises AdapterError."""
         # The broker keeps working on a request whose caller was cancelled.
         if self._request is not None and not self._request.done():
-            await asyncio.shield(self._request)
+            await shielded(self._request)
         if (pause_s := self._paused_until - time.monotonic()) > 0:
             await asyncio.sleep(pause_s)
         self._request = asyncio.create_task(self._send(partitions, at))
-        result = await asyncio.shield(self._request)
+        result = await shielded(self._request)
         if isinstance(result, AdapterError):
             raise result
         return result

@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.batches.builder import BatchBuilder
 from ktui.adapters.client.producer import Producer, ProducerBatch
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
 from ktui.adapters.records.partitioning.partitioners import DEFAULT_PARTITIONER, partition_for_key
 from ktui.adapters.records.writing.new_records import EMPTY_PRODUCE_RESULT, NewRecord, ProduceResult
@@ -154,7 +155,7 @@ class BufferedWriter:
         """
         while self._error is None and not condition():
             assert self._sender is not None, "the writer is closed"
-            await asyncio.shield(self._sender)
+            await shielded(self._sender)
         if self._error is not None:
             raise self._error
 

@@ -185,7 +185,7 @@ class Readers:
                 if stays is not None:
                     stays.is_away = False
                     stays.comes_back.set()
-                await asyncio.shield(consumer.stop())
+                await asyncio.shield(consumer.stop())  # noqa: TID251 - an independent client
 
     async def _iterate(
         self, consumer: aiokafka.AIOKafkaConsumer, group: str, habit: Habit, stays: _StaysAway | None

@@ -23,6 +23,7 @@ from ktui.adapters.changes.reassignments.batched.journal_format import (
 )
 from ktui.adapters.changes.reassignments.rollback import save_rollback_file
 from ktui.adapters.common.atomic_file import write_atomically
+from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 
 _LOCK_SUFFIX: Final = ".lock"
@@ -208,6 +209,6 @@ async def _finish_in_thread(work: Callable[[], None]) -> None:
     """Run blocking work in a thread, and wait for it even when cancelled, so that no write outlives the lock."""
     task = asyncio.ensure_future(asyncio.to_thread(work))
     try:
-        await asyncio.shield(task)
+        await shielded(task)
     finally:
         await asyncio.gather(task, return_exceptions=True)

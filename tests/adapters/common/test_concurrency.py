@@ -1,0 +1,32 @@
+from __future__ import annotations
+
+import asyncio
+import gc
+
+import pytest
+
+from ktui.adapters.common.concurrency import shielded
+
+
+async def test_shielded_passes_on_results_and_errors() -> None:
+    assert await shielded(asyncio.create_task(asyncio.sleep(0, 7))) == 7
+    with pytest.raises(ValueError, match="seven"):
+        await shielded(asyncio.create_task(asyncio.to_thread(int, "seven")))
+
+
+async def test_an_error_after_the_caller_was_cancelled_is_not_reported(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    loop, reported = asyncio.get_running_loop(), []
+    monkeypatch.setattr(loop, "call_exception_handler", reported.append)
+    request = loop.create_future()
+    caller = asyncio.create_task(shielded(request))
+    await asyncio.sleep(0)
+    caller.cancel()
+    await asyncio.wait([caller])
+    assert not request.done()
+    request.set_exception(ConnectionResetError())
+    del request, caller
+    await asyncio.sleep(0)
+    gc.collect()
+    assert reported == []
