@@ -167,7 +167,8 @@ class SlowLink:
         task = self._loop.create_task(_Relay(self, next(self._numbers), port).run(reader, writer, tls))
         self._relays.add(task)
         task.add_done_callback(self._relays.discard)
-        task.add_done_callback(lambda _: transport.abort())
+        # The callback keeps the writer alive, which would warn if it were collected while still open.
+        task.add_done_callback(lambda _: writer.transport.abort())
 
     async def _reset_connections(self) -> None:
         self.is_dropped = False
