@@ -138,7 +138,10 @@ async def test_a_topic_in_remote_storage_does_not_look_empty(real: Real, tiered:
             not in (await fetch_last_writes(cluster.pool, [described], timeout_s=SERVER_PATIENCE_S)).values()
         )
         reader = PartitionReader(KafkaClient(cluster.pool), described, read_committed=True)
-        assert (await reader.fetch(0, 0, MIB)).next_offset == RECORDS
+        offset = 0
+        while offset < RECORDS:  # A fetch returns one segment, and a slow producer can fill several.
+            previous, offset = offset, (await reader.fetch(0, offset, MIB)).next_offset
+            assert previous < offset <= RECORDS
 
 
 def test_only_turning_tiered_storage_off_deletes_the_remote_records(real: Real, tiered: str) -> None:
@@ -191,7 +194,9 @@ def test_a_consumer_without_membership_is_in_use(real: Real, topic: str) -> None
     writer.commit(job, topic, 10)
     assert f"{job} has stopped" not in real.ktui("status", "--groups").stdout
     deletion = notes(real, "topic", "delete", topic, "--dry-run")
-    assert (f"consumed by {job}" in deletion, left in deletion) == (True, False)
+    (active,) = (line for line in deletion.splitlines() if "consumed by" in line)
+    assert (job in active, left in active) == (True, False)
+    assert f"unread records: {left} (lag {RECORDS - 1})" in deletion
     for change in (
         f"reset {job} --to-earliest",
         f"delete {job} {left}",
