@@ -176,6 +176,13 @@ class _HttpHandler(urllib.request.HTTPHandler):
             return self.do_open(self._connection_factory, req)
 
 
+def _default_tls() -> ssl.SSLContext:
+    """Return Python's default context without the strict mode of 3.13, which rejects private CAs that Java accepts."""
+    context = ssl.create_default_context()
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return context
+
+
 class _HttpsHandler(urllib.request.HTTPSHandler):
     """A urllib handler for https URLs that supports tunnels and socket reuse."""
 
@@ -185,6 +192,6 @@ class _HttpsHandler(urllib.request.HTTPSHandler):
         self._tls = tls
 
     def https_open(self, req: urllib.request.Request) -> http.client.HTTPResponse:
-        self._tls = self._tls or ssl.create_default_context()
+        self._tls = self._tls or _default_tls()
         with _keep_tunnel_errors():
             return self.do_open(partial(self._connection_factory, tls=self._tls), req)
