@@ -94,8 +94,8 @@ class ApplyContext:
         return await self.await_response(sending)
 
     def report_timeout(self) -> str:
-        """Report that the controller timed out before finishing the change, and return that message."""
-        return self._report_lost("The controller did not finish before the request timed out.")
+        """Report that the server timed out before finishing the change, and return that message."""
+        return self._report_lost("The server did not finish before the request timed out.")
 
     async def await_response(self, sending: Awaitable[T]) -> tuple[T | None, str | None]:
         """Await a change request. Return `(response, None)`, or `(None, reason)` if the response was lost or
