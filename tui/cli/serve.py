@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 import shlex
 import sys
 from pathlib import Path
@@ -92,7 +93,8 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
         title = f"{target.name or next(iter(target.bootstrap_servers), target.zookeeper)} - ktui"
         ConsoleServer(command, host=host.strip("[]"), port=port, title=title).serve()
     except OSError as error:
-        reason = (error.strerror or str(error)).rpartition(": ")[2]
+        # asyncio puts the address before the reason, and from Python 3.13 also the error number.
+        reason = re.sub(r".*: (\[errno \d+\] )?", "", error.strerror or str(error))
         raise ConfigError(f"cannot listen on --host {host} --port {port}: {reason}") from None
     return 0
 
