@@ -199,7 +199,7 @@ def test_the_console_asks_for_kinit_when_the_ticket_expires(
         console.wait_for("2 partitions, all in sync")
         kinit("5s")
         console.wait_for("Next: run kinit")
-        console.wait_for("Controller  ktui cannot")
+        console.wait_for("Controller  unknown")
         console.wait_gone("No records are being produced")
         console.wait_gone("elect leaders")  # The footer follows one frame later.
         screen = console.screen()

@@ -168,11 +168,11 @@ def test_a_hung_broker_alone_is_told_and_left(healed: Sandbox) -> None:
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_a_lost_zookeeper_is_told_and_left(healed: Sandbox) -> None:
+def test_the_console_reports_a_lost_zookeeper_and_still_quits(healed: Sandbox) -> None:
     assert healed.zookeeper is not None
     with live(healed) as terminal:
         healed.inject_fault(FaultAction.KILL, "zookeeper-1")
-        terminal.wait_for(lambda lines: any("ookeeper" in line and "▲" in line for line in lines), 60)
+        terminal.wait_for("✕ ZooKeeper is not responding", 60)
         terminal.press("2")
         terminal.wait_for("Brokers", 2)
         leave(terminal)
