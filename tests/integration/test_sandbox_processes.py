@@ -126,7 +126,8 @@ def test_what_outlived_even_its_guardian_is_found_and_ended_when_wanted(folder: 
     assert status.returncode == 0
     assert "an earlier ktui process left a sandbox running" in status.stderr
     for answer, left in (("n", 2), ("y", 0)):
-        with Terminal(ktui("sandbox", "status", "--data-dir", str(folder))) as terminal:
+        # The question follows a temporary path, and must not wrap.
+        with Terminal(ktui("sandbox", "status", "--data-dir", str(folder)), columns=400) as terminal:
             terminal.wait_for("Stop it now?", WAIT_S)
             terminal.press(answer, "enter")
             assert terminal.wait_exit(WAIT_S) == 0

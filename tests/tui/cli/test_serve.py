@@ -73,7 +73,8 @@ def test_a_profile_that_asks_for_its_password_is_refused_before_anybody_comes(tm
     (tmp_path / "ktui").mkdir()
     (tmp_path / "ktui" / "config.toml").write_text(PROMPTING)
     env = {"XDG_CONFIG_HOME": str(tmp_path), "PYTHONPATH": str(ROOT / "src")}
-    with Terminal(ktui("serve", "-p", "a"), env=env) as terminal:
+    # The message starts with a temporary path, and must not wrap.
+    with Terminal(ktui("serve", "-p", "a"), columns=400, env=env) as terminal:
         terminal.wait_for("cannot prompt for the secret without a terminal. Use env, file or command instead")
         assert terminal.wait_exit() == 2
 

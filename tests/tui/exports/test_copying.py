@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import json
 import random
+import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
 from itertools import islice
@@ -312,7 +313,9 @@ async def test_files_of_older_releases_name_no_types(stub: StubRegistry) -> None
 
 async def test_what_is_nested_deeply_ends_neither_reading_nor_writing(stub: StubRegistry) -> None:
     by_json = Made("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
-    deep = '{"a":' * 700 + "1" + "}" * 700
+    # Deep enough to parse but not to serialize. Before Python 3.12, a comprehension takes a frame of its own.
+    depth = 700 if sys.version_info < (3, 12) else 1_200
+    deep = '{"a":' * depth + "1" + "}" * depth
     with pytest.raises(
         ConfigError, match="the value was not decoded when it was exported: the data is nested too deeply"
     ):

@@ -308,7 +308,6 @@ def test_blanks_and_commas_do_not_switch_a_mask_off(file: Path, written: str) ->
         ("sasl.username = 'ann'", "line 5: profiles.p.client.sasl.username: sasl.password must also be set"),
         ("sasl.password = { command = 'echo x' }",
          "line 5: profiles.p.client.sasl.password: sasl.username must also be set"),
-        (f"{'a.' * 2000}b = 1", "unknown setting"),
         ("ssl.crl.location = 'revoked.pem'",
          "line 5: profiles.p.client.ssl.crl.location: ktui does not check certificate revocation"),
     ],
@@ -317,6 +316,12 @@ def test_a_setting_that_would_do_nothing_is_told(file: Path, setting: str, sente
     with pytest.raises(ConfigError) as raised:
         profile(file, f"[profiles.p.client]\nsecurity.protocol = 'SASL_SSL'\n{setting}").security()
     assert sentence in str(raised.value)
+
+
+def test_a_key_with_thousands_of_parts_is_refused(file: Path) -> None:
+    # Recent versions of tomllib reject the key before ktui sees it.
+    with pytest.raises(ConfigError, match=r"unknown setting|nested too deeply"):
+        profile(file, f"[profiles.p.client]\n{'a.' * 2000}b = 1").security()
 
 
 def test_names_of_java_need_no_quotes(file: Path) -> None:

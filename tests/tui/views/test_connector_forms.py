@@ -13,7 +13,7 @@ def test_settings_as_manuals_give_them() -> None:
     values = {name: value.reveal() for name, value in changed_configs({EXTRA_CONFIGS_FIELD: pasted}).items()}
     assert values == {"es.version": "7.10", "topics": "orders"}
     with pytest.raises(ConfigError, match="The input is not valid JSON: line 1, column 9"):
-        changed_configs({EXTRA_CONFIGS_FIELD: '{"a": 1,}'})
+        changed_configs({EXTRA_CONFIGS_FIELD: '{"a": 1 "b": 2}'})
 
 
 def test_a_class_is_found_without_its_package() -> None:
