@@ -475,7 +475,7 @@ def empty_list_message(view: TailSnapshot, key: str) -> str:
     if view.state is TailState.ENDED:
         return ""
     # A partition has no backlog until its start offset arrives, and one broker can answer later than another.
-    places = (place for topic in view.topics or (view,) for place in topic.places)
+    places = (place for topic in view.topics or (view,) if topic.stopped is None for place in topic.places)
     is_starting = any(place.is_read and place.position is None and not place.trouble for place in places)
     if view.state is not TailState.WAITING or view.counts.behind or is_starting:
         return "Reading…"

@@ -106,6 +106,18 @@ async def test_no_matches_waits_for_a_partition_without_a_start_offset(
         assert expected in ui.text
 
 
+async def test_no_matches_does_not_wait_for_a_topic_that_has_failed(tails: Tails) -> None:
+    async with tail_of(tails, "tail orders c42") as ui:
+        await give(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True),))
+        read = tails.last.view
+        late = replace(read, places=(PartitionPosition(0, None, None, None, True),))
+        await give(ui, tails.last, topics=(read, late), places=())
+        assert "Reading…" in ui.text
+        failed = replace(late, state=TailState.ENDED, stopped=StopReason.FAILED)
+        await give(ui, tails.last, topics=(read, failed), places=())
+        assert "No matches" in ui.text
+
+
 async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen_of(ui).set_filter("status:failed")
