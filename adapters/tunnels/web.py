@@ -35,7 +35,7 @@ def create_opener(
 ) -> urllib.request.OpenerDirector:
     """Create a urllib opener that connects through `via`, or through the environment's proxies if `via` is None.
 
-    `tls` defaults to Python's default context. If the pool `free` is given, connections are reused, and each
+    `tls` defaults to trusting the system's CAs. If the pool `free` is given, connections are reused, and each
     response is read completely before it is returned.
     """
     proxies = () if via is None else (urllib.request.ProxyHandler({}),)
