@@ -12,7 +12,7 @@ import pytest
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
-from ktui.adapters.changes.groups.readers import ReadingGroup, find_consuming_groups
+from ktui.adapters.changes.groups.readers import ReadingGroup, consumer_warnings, find_consuming_groups
 from ktui.adapters.changes.groups.reset_change import (
     PlannedOffset,
     ResetOffsets,
@@ -378,6 +378,13 @@ async def test_who_reads_a_topic(stage: Stage) -> None:
     plan = await stage.plan(DeleteTopic("orders"))
     assert not any("being consumed" in warning for warning in plan.warnings)
     assert plan.warnings[0].endswith("unread records: billing (lag 13).")
+
+
+def test_stopped_groups_are_named_by_lag_and_unknown_lag_is_not_zero() -> None:
+    lags = {"a": 1, "b": 2, "c": 0, "d": None, "e": 3, "f": 9_000}
+    behind, unknown = consumer_warnings([ReadingGroup(name, 0, lag) for name, lag in lags.items()])
+    assert ": f (lag 9,000), e (lag 3), b (lag 2)" in behind
+    assert unknown.endswith(": d (lag unknown).")
 
 
 async def test_readers_that_could_not_be_asked_for_are_not_known(stage: Stage) -> None:
