@@ -39,6 +39,8 @@ _MAX_RACK_WIDTH: Final = 12
 _STATE_WIDTH: Final = len("up, controller ◆")
 _MIN_SPARK_WIDTH: Final = 4
 _MAX_SPARK_WIDTH: Final = 12
+_TITLE_WIDTH: Final = len("Brokers") + 4
+"""The cells that the title and its gaps take in the top border, which the column headings share."""
 _NEARLY_FULL: Final = 0.85
 BROKERS: Final = Location(ScreenName.BROKERS)
 QUORUM: Final = Location(ScreenName.QUORUM)
@@ -102,7 +104,8 @@ def _column_widths(snapshot: ClusterSnapshot, brokers: Sequence[Broker], width: 
     rack = min(longest_rack + 2, _MAX_RACK_WIDTH, free // 2) if longest_rack else 0
     free -= rack
     state = _STATE_WIDTH if free >= _STATE_WIDTH + _MIN_SPARK_WIDTH else 1
-    spark = min(_MAX_SPARK_WIDTH, free - state) if free - state >= _MIN_SPARK_WIDTH else 0
+    beside_title = max(_MIN_SPARK_WIDTH, width - _TITLE_WIDTH - 2 * _NUMBER_WIDTH - disk)
+    spark = min(_MAX_SPARK_WIDTH, free - state, beside_title) if free - state >= _MIN_SPARK_WIDTH else 0
     return _Widths(id_width, rack, free - spark, spark, disk)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 import pytest
-from textual.geometry import Size
+from textual.geometry import Region, Size
 
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, DiskSizes, ReadFailure
 from ktui.adapters.groups.model import GroupDetail, LagStatus
@@ -42,7 +42,7 @@ from ktui.tui.views.overview.traffic import (
     surge_label,
 )
 from ktui.tui.views.overview.view import find_largest_topics
-from ktui.widgets.panels.panel import Panel, PlacedPanel
+from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width, top_border
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cell_width
 from tests.adapters.rates import samples
@@ -223,6 +223,15 @@ def test_in_a_narrow_box_blanks_and_racks_go_before_words() -> None:
     assert "missing 41s   30 out of sync" in plain(shown[1].line)
     assert plain(shown[3].line) == "Controllers ◆ 101 leader ● 102 ● 103"
     assert all(cell_width(row.line) <= 36 for row in shown)
+
+
+@pytest.mark.parametrize("rack", [None, "r1", "eu-west-1a"])
+def test_the_broker_columns_keep_their_headings(rack: str | None) -> None:
+    cluster = facts(kraft([topic("a", 3)], brokers=tuple(replace(broker(at), rack=rack) for at in (1, 2, 3))))
+    for width in range(40, 90):
+        panel = broker_panel(cluster, inner_width(width, is_boxed=True), 8)
+        *_, headings = top_border(PlacedPanel(panel, Region(0, 0, width, 10)))
+        assert plain(headings).split()[1:-1] == ["leaders", "msg/s", "disk"], width
 
 
 def test_of_many_brokers_those_that_are_not_up_come_first() -> None:
