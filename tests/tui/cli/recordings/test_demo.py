@@ -19,6 +19,7 @@ def test_the_incident_begins_a_few_seconds_after_the_demo() -> None:
     player = Player(Recording(DEMO))
     seek_before_first_problem(player)
     assert not problem_keys(player.snapshot)
+    assert not player.snapshot.faults
     player.play_until(player.at + LEAD_S + 1)
     assert any(trouble.startswith("broker 2") for trouble in problem_keys(player.snapshot))
 
