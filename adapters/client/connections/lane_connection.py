@@ -45,6 +45,8 @@ _MAX_IN_FLIGHT: Final = 16
 
 _ABANDONED_TIMEOUT_S: Final = 600.0
 """How long to keep waiting for a response whose caller has given up."""
+_BULK_GRACE_S: Final = 1.0
+"""The age up to which the next caller waits for an abandoned bulk request. Leaving a screen abandons healthy ones."""
 
 _REQUEST_FRAME_BYTES: Final = 18
 """The size of a request's length, API key, version, correlation ID and length-prefixed client ID `ktui`."""
@@ -113,6 +115,7 @@ class LaneConnection:
         self._guard = guard or BlockingGuard()
         self._lock = asyncio.Lock()
         self._connection: Connection | None = None
+        self._bulk_overdue_at = 0.0
         self._bulk_request: asyncio.Future[bytes] | None = None
         """The most recent bulk request."""
         self._callers = 0
@@ -355,6 +358,7 @@ class LaneConnection:
         if self._lane is not Lane.BULK:
             return await connection.exchange(request)
         self._bulk_request = asyncio.ensure_future(connection.exchange(request))
+        self._bulk_overdue_at = asyncio.get_running_loop().time() + _BULK_GRACE_S
         try:
             return await shielded(self._bulk_request)
         except asyncio.CancelledError:
@@ -364,6 +368,9 @@ class LaneConnection:
     async def _ensure_connected(self, deadline: float, timeout_s: float, *, is_urgent: bool) -> Connection:
         """Return the open connection, or acquire another one. The caller holds the lock."""
         loop = asyncio.get_running_loop()
+        grace_s = min(deadline, self._bulk_overdue_at) - loop.time()
+        if self._bulk_request is not None and self._has_abandoned_request and grace_s > 0:
+            await asyncio.wait((self._bulk_request,), timeout=grace_s)
         if self._connection is not None and self.is_connected:
             if self._has_abandoned_request:
                 raise NoResponseError(f"{self._address}: still busy with an earlier request")

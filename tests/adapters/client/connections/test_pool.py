@@ -156,6 +156,25 @@ async def test_a_busy_lane_says_so_and_the_request_on_it_goes_on() -> None:
         first.cancel()
 
 
+async def test_a_bulk_request_waits_for_one_that_was_just_cancelled() -> None:
+    def cancel_and_respond(request: object) -> bytes:
+        reader.cancel()
+        stub.answers[METADATA] = b"fresh"
+        return b"stale"
+
+    async def read_twice() -> bytes:
+        with contextlib.suppress(asyncio.CancelledError):
+            await ask(link)
+        reader.uncancel()
+        return await ask(link)
+
+    stub = Stub(answers={METADATA: cancel_and_respond})
+    async with pool_of(stub) as pool:
+        link = pool.link(stub.address, Lane.BULK, timeout_s=FOR_EVER_S)
+        reader = asyncio.create_task(read_twice())
+        assert await reader == b"fresh"
+
+
 async def test_a_broker_that_cannot_read_settings_is_asked_for_them_once() -> None:
     """Each question keeps one of its request handlers, until it has answered or given up."""
     stub = Stub(answers={METADATA: lambda request: None})
