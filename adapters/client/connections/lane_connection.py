@@ -358,19 +358,31 @@ class LaneConnection:
         if self._lane is not Lane.BULK:
             return await connection.exchange(request)
         self._bulk_request = asyncio.ensure_future(connection.exchange(request))
-        self._bulk_overdue_at = asyncio.get_running_loop().time() + _BULK_GRACE_S
+        grace_s = _BULK_GRACE_S + self._network.allowance_s(self._address)
+        self._bulk_overdue_at = asyncio.get_running_loop().time() + grace_s
         try:
             return await shielded(self._bulk_request)
         except asyncio.CancelledError:
             self._bulk_request.add_done_callback(partial(_discard_connection, connection))
             raise
 
+    async def _settle_abandoned_request(self, deadline: float) -> None:
+        """Free the lane of an abandoned bulk request, unless the node is still working on it after the grace period."""
+        request, connection = self._bulk_request, self._connection
+        if request is None or request.done() or connection is None:
+            return
+        grace_s = min(deadline, self._bulk_overdue_at) - asyncio.get_running_loop().time()
+        if grace_s > 0 and not connection.partial_bytes:
+            await asyncio.wait((request,), timeout=grace_s)
+        if (
+            connection.partial_bytes
+        ):  # The node has done its work, and the rest would only occupy a slow link.
+            self._retire(connection)
+
     async def _ensure_connected(self, deadline: float, timeout_s: float, *, is_urgent: bool) -> Connection:
         """Return the open connection, or acquire another one. The caller holds the lock."""
         loop = asyncio.get_running_loop()
-        grace_s = min(deadline, self._bulk_overdue_at) - loop.time()
-        if self._bulk_request is not None and self._has_abandoned_request and grace_s > 0:
-            await asyncio.wait((self._bulk_request,), timeout=grace_s)
+        await self._settle_abandoned_request(deadline)
         if self._connection is not None and self.is_connected:
             if self._has_abandoned_request:
                 raise NoResponseError(f"{self._address}: still busy with an earlier request")

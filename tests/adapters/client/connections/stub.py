@@ -57,6 +57,8 @@ class Stub:
     """Silent to everything, ApiVersions included."""
     closes_at: int | None = None
     """The api key at which it closes the connection instead of answering."""
+    sends_bytes: int | None = None
+    """How much of each response is sent, except for ApiVersions. The rest never arrives."""
     _writers: set[asyncio.StreamWriter] = field(default_factory=set)
     _tasks: set[asyncio.Task[None]] = field(default_factory=set)
     _server: asyncio.Server | None = None
@@ -117,7 +119,8 @@ class Stub:
                 self.bytes_moved += moved
                 self.bytes_of_logins += moved if api_key == API_VERSIONS else 0
                 if answer is not None:
-                    writer.write(struct.pack(">ii", len(answer) + 4, correlation_id) + answer)
+                    response = struct.pack(">ii", len(answer) + 4, correlation_id) + answer
+                    writer.write(response if api_key == API_VERSIONS else response[: self.sends_bytes])
                     await writer.drain()
         except (OSError, EOFError):
             pass

@@ -26,6 +26,7 @@ from ktui.adapters.common.errors import (
     NotSupportedError,
 )
 from ktui.adapters.live.advice import with_advice
+from tests.adapters.client.connections.blocking.test_guard import until
 from tests.adapters.client.connections.stub import (
     CREATE_TOPICS,
     DESCRIBE_QUORUM,
@@ -173,6 +174,17 @@ async def test_a_bulk_request_waits_for_one_that_was_just_cancelled() -> None:
         link = pool.link(stub.address, Lane.BULK, timeout_s=FOR_EVER_S)
         reader = asyncio.create_task(read_twice())
         assert await reader == b"fresh"
+
+
+async def test_a_bulk_request_does_not_wait_for_the_rest_of_an_abandoned_response() -> None:
+    stub = Stub(answers={METADATA: bytes(500_000)}, sends_bytes=1_000)
+    async with pool_of(stub) as pool, asyncio.timeout(PATIENCE_S):
+        link = pool.link(stub.address, Lane.BULK, timeout_s=FOR_EVER_S)
+        first = asyncio.create_task(ask(link))
+        await until(lambda: pool.network.node(stub.address).is_receiving)
+        first.cancel()
+        stub.answers[METADATA] = b"fresh"
+        assert await ask(link) == b"fresh"
 
 
 async def test_a_broker_that_cannot_read_settings_is_asked_for_them_once() -> None:
