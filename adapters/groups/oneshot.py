@@ -162,8 +162,13 @@ class GroupReader(GroupLister):
         async def search_coordinator(broker: int, coordinated: Sequence[GroupListing]) -> None:
             """Add one coordinator's groups that consume the topic to `found`."""
             link = self._client.link(ApiKey.OFFSET_FETCH, broker)
+            failure: str | None = None
             for batch in batches(coordinated, GROUPS_PER_REQUEST):
-                found.update((await find_topic_consumers(link, batch, topic, indexes))[0])
+                names, reason = await find_topic_consumers(link, batch, topic, indexes)
+                found.update(names)
+                failure = failure or reason
+            if failure is not None:
+                raise AdapterError(failure)
 
         await asyncio.gather(
             *(

@@ -64,11 +64,28 @@ class ReadingGroup:
         return bool(self.members) or isinstance(self.commit_age_s, float)
 
 
+@frozen
+class _Search:
+    """The groups found on a topic."""
+
+    readers: tuple[ReadingGroup, ...]
+    gap: str | None
+    """The reason why there may be others, or None if every group was checked."""
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        return (f"Some consumer groups could not be checked: {self.gap.rstrip('.')}.",) if self.gap else ()
+
+
 async def find_consuming_groups(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic, those with the most members first.
 
     Raises AdapterError if a broker does not respond.
     """
+    return (await _search(admin, topic)).readers
+
+
+async def _search(admin: AdminClient, topic: TopicDescription) -> _Search:
     brokers = list((await admin.identity()).brokers)
     results = await asyncio.gather(
         *(
@@ -80,26 +97,34 @@ async def find_consuming_groups(admin: AdminClient, topic: TopicDescription) -> 
     )
     ranges = await fetch_offset_ranges(admin, topic)
     readers = [
-        _summarize_group(name, group, topic, ranges) for groups in results for name, group in groups.items()
+        _summarize_group(name, group, topic, ranges)
+        for groups, _ in results
+        for name, group in groups.items()
     ]
-    return tuple(sorted(readers, key=lambda reader: (-reader.members, reader.group)))
+    readers.sort(key=lambda reader: (-reader.members, reader.group))
+    return _Search(tuple(readers), next((gap for _, gap in results if gap), None))
 
 
 async def consuming_groups_before_deletion(
     admin: AdminClient, topic: TopicDescription
 ) -> tuple[ReadingGroup, ...]:
-    """Return the groups that consume the topic, raising AdapterError if none is active while some groups are offline.
+    """Return the groups that consume the topic. Raises AdapterError if none is active while some groups are offline."""
+    return (await _search_before_deletion(admin, topic)).readers
+
+
+async def _search_before_deletion(admin: AdminClient, topic: TopicDescription) -> _Search:
+    """Search for the topic's groups, raising AdapterError if none is active while some groups are offline.
 
     No broker lists a group whose offsets partition has no leader. Detecting that requires Describe on
     `__consumer_offsets`.
     """
-    readers = await find_consuming_groups(admin, topic)
-    if not any(reader.members for reader in readers):
+    found = await _search(admin, topic)
+    if not any(reader.members for reader in found.readers):
         with suppress(AuthorizationError):
             offsets = await admin.topic(OFFSETS)
             if offsets is not None and offsets.leaderless:
                 raise AdapterError(f"some groups are unknown because partitions of {OFFSETS} have no leader")
-    return readers
+    return found
 
 
 async def with_recent_commits(
@@ -118,22 +143,24 @@ async def with_recent_commits(
 async def read_consumer_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
     """Return the warnings about a topic's consumers before its records are deleted."""
     found = await _try_find_groups(context, topic)
-    readers = None if found is UNKNOWN else await with_recent_commits(context.admin, topic.name, found)
-    return tuple(consumer_warnings(readers))
+    if found is UNKNOWN:
+        return tuple(consumer_warnings(None))
+    readers = await with_recent_commits(context.admin, topic.name, found.readers)
+    return (*consumer_warnings(readers), *found.warnings)
 
 
 async def read_unread_warnings(
     context: PlanContext, topic: TopicDescription, deleted: Mapping[int, range]
 ) -> tuple[str, ...]:
     """Name the groups that have yet to read some of the `deleted` offsets, those that lose the most first."""
-    readers = await _try_find_groups(context, topic)
-    if readers is UNKNOWN:
+    found = await _try_find_groups(context, topic)
+    if found is UNKNOWN:
         return tuple(consumer_warnings(None))
-    unread = Counter({reader.group: _count_unread(reader, deleted) for reader in readers})
+    unread = Counter({reader.group: _count_unread(reader, deleted) for reader in found.readers})
     groups = [f"{name} (up to {counted(count, 'record')})" for name, count in unread.most_common() if count]
-    return (
-        (f"Groups that will lose unread records: {first_few(groups, _MAX_NAMED_GROUPS)}.",) if groups else ()
-    )
+    if not groups:
+        return found.warnings
+    return (f"Groups that will lose unread records: {first_few(groups, _MAX_NAMED_GROUPS)}.", *found.warnings)
 
 
 def _count_unread(reader: ReadingGroup, deleted: Mapping[int, range]) -> int:
@@ -144,11 +171,9 @@ def _count_unread(reader: ReadingGroup, deleted: Mapping[int, range]) -> int:
     )
 
 
-async def _try_find_groups(
-    context: PlanContext, topic: TopicDescription
-) -> tuple[ReadingGroup, ...] | Unknown:
+async def _try_find_groups(context: PlanContext, topic: TopicDescription) -> _Search | Unknown:
     within_s = max(BEST_EFFORT_TIMEOUT_S, _TIMEOUT_SHARE * context.target.timeout_s)
-    return await best_effort(consuming_groups_before_deletion(context.admin, topic), within_s=within_s)
+    return await best_effort(_search_before_deletion(context.admin, topic), within_s=within_s)
 
 
 def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
@@ -178,16 +203,22 @@ def _describe_group(reader: ReadingGroup) -> str:
     return f"{reader.group} ({counted(reader.members, 'member')}{lag})"
 
 
-async def _read_groups_on_broker(link: Link, broker: int, topic: TopicDescription) -> dict[str, GroupReport]:
-    """Return the details of the groups on one coordinator that consume the topic, by name."""
+async def _read_groups_on_broker(
+    link: Link, broker: int, topic: TopicDescription
+) -> tuple[dict[str, GroupReport], str | None]:
+    """Return one coordinator's groups that consume the topic, by name, and the reason if any were not checked."""
     groups = await list_groups(link, broker)
     indexes = [partition.index for partition in topic.partitions]
     found: list[GroupListing] = []
+    gap: str | None = None
     for batch in batches(groups, GROUPS_PER_REQUEST):
-        names, _ = await find_topic_consumers(link, batch, topic.name, indexes)
+        names, reason = await find_topic_consumers(link, batch, topic.name, indexes)
+        gap = gap or reason
         found += [group for group in batch if group.name in names]
     found.sort(key=lambda group: group.state in EMPTY_STATES)
-    return await read_groups(link, found[:_MAX_DESCRIBED_GROUPS])
+    if len(found) > _MAX_DESCRIBED_GROUPS:
+        gap = f"broker {broker} coordinates {len(found):,} on this topic, and ktui reads {_MAX_DESCRIBED_GROUPS}"
+    return await read_groups(link, found[:_MAX_DESCRIBED_GROUPS]), gap
 
 
 def _summarize_group(

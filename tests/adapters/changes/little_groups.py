@@ -43,6 +43,8 @@ class LittleGroups:
     takes_effect: bool = True
     hidden: set[str] = field(default_factory=set)
     """Topics that this principal may not describe."""
+    fetch_errors: dict[str, int] = field(default_factory=dict)
+    """The error code that OffsetFetch returns for a group."""
     refused: tuple[AclEntry, ...] = ()
     """Rules that are neither made nor deleted."""
 
@@ -123,6 +125,8 @@ class LittleGroups:
 
     def _offsets(self, group: Any) -> Mapping[str, Any]:
         """Those on hidden topics are left out, unless they are asked for by name: then it is said why."""
+        if code := self.fetch_errors.get(str(group.group_id)):
+            return {"group_id": str(group.group_id), "error_code": code}
         known = self.offsets.get(str(group.group_id), {}).items()
         topics = [
             {"name": topic, "partitions": [{"partition_index": index, "committed_offset": offset}]}

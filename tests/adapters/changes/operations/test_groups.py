@@ -28,6 +28,7 @@ from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import (
     AuthorizationError,
@@ -385,6 +386,24 @@ def test_stopped_groups_are_named_by_lag_and_unknown_lag_is_not_zero() -> None:
     behind, unknown = consumer_warnings([ReadingGroup(name, 0, lag) for name, lag in lags.items()])
     assert ": f (lag 9,000), e (lag 3), b (lag 2)" in behind
     assert unknown.endswith(": d (lag unknown).")
+
+
+@pytest.mark.parametrize("code", [0, ErrorCode.NOT_COORDINATOR, ErrorCode.GROUP_AUTHORIZATION_FAILED])
+async def test_an_unreadable_group_is_reported_beside_the_known_ones(stage: Stage, code: int) -> None:
+    stage.admin.brokers = {1: "one:9092"}
+    stage.groups.offsets["audit"] = {("orders", 0): 10}
+    stage.groups.fetch_errors["audit"] = code
+    warnings = " ".join((await stage.plan(DeleteTopic("orders"))).warnings)
+    assert "billing (lag 13)" in warnings
+    assert ("groups could not be checked" in warnings) == bool(code)
+
+
+@pytest.mark.parametrize("count", [50, 51])
+async def test_groups_past_the_limit_are_reported(stage: Stage, count: int) -> None:
+    stage.admin.brokers = {1: "one:9092"}
+    stage.groups.offsets = {f"group-{index}": {("orders", 0): 10} for index in range(count)}
+    warnings = " ".join((await stage.plan(DeleteTopic("orders"))).warnings)
+    assert (f"broker 1 coordinates {count}" in warnings) == (count > 50)
 
 
 async def test_readers_that_could_not_be_asked_for_are_not_known(stage: Stage) -> None:
