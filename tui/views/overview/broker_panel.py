@@ -39,8 +39,8 @@ _MAX_RACK_WIDTH: Final = 12
 _STATE_WIDTH: Final = len("up, controller ◆")
 _MIN_SPARK_WIDTH: Final = 4
 _MAX_SPARK_WIDTH: Final = 12
-_TITLE_WIDTH: Final = len("Brokers") + 4
-"""The cells that the title and its gaps take in the top border, which the column headings share."""
+_TITLE_GAPS: Final = 4
+"""The cells around the title in the top border, which the column headings share."""
 _NEARLY_FULL: Final = 0.85
 BROKERS: Final = Location(ScreenName.BROKERS)
 QUORUM: Final = Location(ScreenName.QUORUM)
@@ -70,7 +70,9 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     brokers = snapshot.brokers
     if len(brokers) > rows:
         brokers = tuple(sorted(brokers, key=lambda broker: broker_health(snapshot, broker).is_up))[: rows - 1]
-    widths = _column_widths(snapshot, brokers, width)
+    has_controller = bool(cluster_rows) and max(1, len(snapshot.brokers)) < rows
+    title = (TextRun("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
+    widths = _column_widths(snapshot, brokers, width, title)
     top = shared_scale_max(facts.rates, (broker.id for broker in brokers), max(0, widths.spark - 1))
     spare = rows - max(1, len(brokers)) - len(cluster_rows) - 1
     shown = [
@@ -84,8 +86,6 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         shown += [PanelRow(), *cluster_rows]
     else:
         shown += cluster_rows[: max(0, rows - len(shown))]
-    has_controller = any(row in shown for row in cluster_rows[:1])
-    title = (TextRun("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
     headings = f"leaders{'msg/s':>{_NUMBER_WIDTH}}{'disk':>{widths.spark + widths.disk}}"
     return Panel(title, (TextRun(headings, Tone.MUTED),), tuple(shown))
 
@@ -94,7 +94,7 @@ def _broker_location(broker: Broker) -> Location:
     return Location(ScreenName.BROKER, broker.id)
 
 
-def _column_widths(snapshot: ClusterSnapshot, brokers: Sequence[Broker], width: int) -> _Widths:
+def _column_widths(snapshot: ClusterSnapshot, brokers: Sequence[Broker], width: int, title: Line) -> _Widths:
     """Share the width among the columns. In a narrow box, the sparkline displaces the words of a healthy state."""
     id_width = 1 + max((len(str(broker.id)) for broker in brokers), default=1)
     longest_disk = max((len(_disk_usage(snapshot, broker).text) for broker in brokers), default=0)
@@ -104,7 +104,7 @@ def _column_widths(snapshot: ClusterSnapshot, brokers: Sequence[Broker], width: 
     rack = min(longest_rack + 2, _MAX_RACK_WIDTH, free // 2) if longest_rack else 0
     free -= rack
     state = _STATE_WIDTH if free >= _STATE_WIDTH + _MIN_SPARK_WIDTH else 1
-    beside_title = max(_MIN_SPARK_WIDTH, width - _TITLE_WIDTH - 2 * _NUMBER_WIDTH - disk)
+    beside_title = max(_MIN_SPARK_WIDTH, width - cell_width(title) - _TITLE_GAPS - 2 * _NUMBER_WIDTH - disk)
     spark = min(_MAX_SPARK_WIDTH, free - state, beside_title) if free - state >= _MIN_SPARK_WIDTH else 0
     return _Widths(id_width, rack, free - spark, spark, disk)
 

@@ -234,6 +234,15 @@ def test_the_broker_columns_keep_their_headings(rack: str | None) -> None:
         assert plain(headings).split()[1:-1] == ["leaders", "msg/s", "disk"], width
 
 
+def test_the_headings_fit_beside_a_title_that_names_the_controller() -> None:
+    cluster = facts(kraft([topic("a", 3)], brokers=tuple(broker(at) for at in range(1, 13))))
+    for width in range(70, 90):
+        panel = broker_panel(cluster, inner_width(width, is_boxed=True), 8)
+        *_, headings = top_border(PlacedPanel(panel, Region(0, 0, width, 10)))
+        assert "controller" in plain(panel.title)
+        assert plain(headings).split()[1:-1] == ["leaders", "msg/s", "disk"], width
+
+
 def test_of_many_brokers_those_that_are_not_up_come_first() -> None:
     brokers = tuple(broker(at, BrokerState.MISSING if at == 50 else BrokerState.UP) for at in range(1, 61))
     shown = lines(broker_panel(facts(kraft([topic("a", 60)], brokers=brokers)), 60, 8))
