@@ -104,14 +104,14 @@ def _temporary_key_file(pem: str, password: str) -> Iterator[tuple[str, str]]:
 
 def _create_memory_file() -> int | None:
     """Return the descriptor of a new file in memory, or None if the system has no such files."""
-    if hasattr(os, "memfd_create"):
-        return os.memfd_create("identity")
-    # A Python built for an old glibc, such as the bundle's, lacks the function even if the host's glibc has it.
     try:
+        if hasattr(os, "memfd_create"):
+            return os.memfd_create("identity")
+        # A Python built for an old glibc, such as the bundle's, lacks the function even if the host's glibc has it.
         import ctypes
 
         descriptor: int = ctypes.CDLL(None).memfd_create(b"identity", _MFD_CLOEXEC)
-    except (ImportError, AttributeError):
+    except (ImportError, AttributeError, OSError):
         return None
     return descriptor if descriptor >= 0 else None
 

@@ -311,6 +311,18 @@ def test_on_linux_a_key_needs_no_file_system(
     create_ssl_context(settings(VARIANTS["jks-rsa"].properties()))
 
 
+def test_a_key_loads_where_memory_files_are_denied(
+    written: list[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    def deny(name: str) -> int:
+        raise PermissionError
+
+    monkeypatch.setattr(tls, "_DESCRIPTORS", tmp_path)
+    monkeypatch.setattr("os.memfd_create", deny, raising=False)
+    create_ssl_context(settings(VARIANTS["jks-rsa"].properties()))
+    assert re.findall(r"BEGIN (.*KEY)", "".join(written)) == ["ENCRYPTED PRIVATE KEY"]
+
+
 def test_cryptography_is_not_loaded_for_jks() -> None:
     script = (
         "import sys; from ktui.adapters.authentication import client_properties, tls\n"
