@@ -140,10 +140,13 @@ class Librdkafka:
             else {"num_partitions": partitions, "replication_factor": replication_factor}
         )
         topic = NewTopic(name, config=dict(settings or {}), **layout)
-        at_the_controller(
-            lambda: self._at_once().create_topics([topic], request_timeout=TIMEOUT_S)[name],
-            done_before=KafkaError.TOPIC_ALREADY_EXISTS,
-        )
+        existed = name in self.look().topics
+        try:
+            at_the_controller(lambda: self._at_once().create_topics([topic], request_timeout=TIMEOUT_S)[name])
+        except KafkaException as error:
+            # Even a first attempt can arrive twice: a broker forwards it again after a controller election.
+            if existed or error.args[0].code() != KafkaError.TOPIC_ALREADY_EXISTS:
+                raise
         self.wait_for_leaders(name, len(assignment) if assignment else partitions)
 
     def wait_for_leaders(self, name: str, partitions: int) -> None:
