@@ -82,6 +82,13 @@ def round_of(item: pytest.Item) -> str:
     return "kraft" if kraft and not zookeeper else "zookeeper" if zookeeper and not kraft else "own clusters"
 
 
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Reject a marker named by a StrEnum, also on a deselected test. pytest-xdist would crash on its report."""
+    for marker in item.iter_markers():
+        if type(marker.name) is not str:
+            raise pytest.UsageError(f"{item.nodeid}: use a plain string for the marker {marker.name!r}")
+
+
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Order the tests by round, and give those on real servers the time that a first download takes."""

@@ -31,7 +31,7 @@ pytestmark = [
 
 
 @pytest.mark.parametrize(
-    "mode", [pytest.param(mode, marks=getattr(pytest.mark, mode)) for mode in SandboxMode]
+    "mode", [pytest.param(mode, marks=getattr(pytest.mark, mode.value)) for mode in SandboxMode]
 )
 def test_a_seeded_topic_survives_killed_leaders(mode: SandboxMode, tmp_path: Path) -> None:
     with started(
