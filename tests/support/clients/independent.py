@@ -145,7 +145,8 @@ class Librdkafka:
             at_the_controller(lambda: self._at_once().create_topics([topic], request_timeout=TIMEOUT_S)[name])
         except KafkaException as error:
             # Even a first attempt can arrive twice: a broker forwards it again after a controller election.
-            if existed or error.args[0].code() != KafkaError.TOPIC_ALREADY_EXISTS:
+            is_being_deleted = "marked for deletion" in error.args[0].str()
+            if existed or is_being_deleted or error.args[0].code() != KafkaError.TOPIC_ALREADY_EXISTS:
                 raise
         self.wait_for_leaders(name, len(assignment) if assignment else partitions)
 
