@@ -36,7 +36,8 @@ def ask(terminal: Terminal, form: str, *keys: str) -> None:
 
 def answer(terminal: Terminal, plan: str, typed: str, end: str) -> None:
     """Type what the dialog asks for once the plan stands there; it closes when it is done."""
-    terminal.wait_for(plan, PATIENCE_S)
+    # The screen behind the dialog may contain the same text. The hint appears only with the plan.
+    terminal.wait_for(has(plan, "ctrl+y copies the command"), PATIENCE_S)
     terminal.type(typed)
     terminal.wait_for(f"> {typed}", PATIENCE_S)
     terminal.press("enter")

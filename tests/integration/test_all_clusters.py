@@ -70,7 +70,7 @@ def test_into_a_cluster_and_back(cluster: Sandbox, tmp_path: Path) -> None:
         terminal.send(b":clusters\r")
         terminal.wait_for("3 clusters")
         terminal.send(b":typed\r")
-        terminal.wait_for("sasl.password:")
+        terminal.wait_for("profiles.typed.client.sasl.password:")  # The list shows the short name.
         terminal.send(b"\x04")
         terminal.wait_for("no secret was entered")
         terminal.send(b":first\r")
