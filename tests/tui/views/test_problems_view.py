@@ -74,6 +74,20 @@ async def test_the_cursor_leaves_a_note_for_a_new_problem() -> None:
         assert ui.app.page_stack.here == Location("broker", 2)
 
 
+@pytest.mark.parametrize(
+    ("row", "before", "after"), [(1, "broker 2", "no active controller"), (2, "broker 4", "broker 4")]
+)
+async def test_the_cursor_does_not_fall_from_a_resolved_problem_to_a_note(row, before, after):
+    brokers = (*small().brokers, broker(4, BrokerState.MISSING))
+    leaderless = replace(small(), brokers=brokers, controller=None, has_no_controller=True)
+    degraded = without_broker_2(leaderless)
+    async with console(replace(degraded, brokers=(*degraded.brokers[:3], brokers[-1]))) as ui:
+        await ui.press("5", *["down"] * row)
+        assert before in ui.line_with("▌")
+        await ui.give(leaderless)
+        assert after in ui.line_with("▌")
+
+
 async def test_every_kind_has_a_row_and_enter_goes_to_what_it_is_about() -> None:
     lost = replace(small(), controller=None, controller_reason="no quorum leader", has_no_controller=True)
     late = detail("billing", part(0, 0, 50, status=LagStatus.STALLED, behind_s=900.0))

@@ -154,11 +154,24 @@ class ProblemsView(DetailedTableView):
     def show_model(self, model: RowModel) -> None:
         """Show the rows and switch the columns with them, so that rows never appear under another mode's headings."""
         self.table.can_mark = not isinstance(model, problem_rows.ProblemListRows)
-        selected = self._selected_problem
-        if selected is not None and selected.severity is Severity.NOTE:
+        was_on_note = self._is_on_note
+        if was_on_note:
             self.table.stay_on_top()  # A new problem matters more than the note that it pushes down.
+        previous_key = self.table.cursor_key
         super().show_model(model)
+        if self._is_on_note and not was_on_note and self.table.cursor_key != previous_key:
+            self.table.move_to_index(0)  # The selected problem is gone, but others may remain above.
         self.table.set_columns(tuple(self.columns(self.spark_width)))
+
+    @property
+    def _is_on_note(self) -> bool:
+        """Return whether the cursor is on a note in the displayed rows, which may be older than the state."""
+        model, index = self.table.model, self.table.cursor_index
+        return (
+            isinstance(model, problem_rows.ProblemListRows)
+            and index >= 0
+            and model.problems[index].severity is Severity.NOTE
+        )
 
     def details(self) -> Steps[Sequence[Line]]:
         """Return the detail lines: the selected problem's impact and events, or the selected topic's unhealthy
