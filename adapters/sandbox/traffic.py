@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 logging.getLogger("aiokafka").addHandler(logging.NullHandler())
 
 _TIMEOUT_S: Final = 30.0
+_CLOSE_TIMEOUT_S: Final = 3.0
+_CANCEL_PERIOD_S: Final = 0.02
 _PAUSE_S: Final = 0.5
 _RETRY_S: Final = 2.0
 _TOPIC_PAUSE_S: Final = 0.2
@@ -82,7 +84,7 @@ class Traffic:
             return
         self._work.cancel()
         with contextlib.suppress(TimeoutError):
-            asyncio.run_coroutine_threadsafe(_wait_for_other_tasks(), self._loop).result(timeout=3.0)
+            asyncio.run_coroutine_threadsafe(_end_other_tasks(), self._loop).result(_CLOSE_TIMEOUT_S + 2.0)
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join(timeout=1.0)
         if not self._thread.is_alive():
@@ -253,7 +255,14 @@ def _sample_headers(stream: SampleTopic, number: int) -> Iterator[tuple[str, byt
         yield "trace-id", f"{stream.topic}-{number:08x}".encode()
 
 
-async def _wait_for_other_tasks() -> None:
-    """Wait for all other tasks on this event loop to finish after they have been cancelled."""
-    others = [task for task in asyncio.all_tasks() if task is not asyncio.current_task()]
-    await asyncio.gather(*others, return_exceptions=True)
+async def _end_other_tasks() -> None:
+    """Give the clients on this event loop time to close, then cancel their tasks until none is left.
+
+    A producer cannot flush while its brokers are down, and each cancellation interrupts only one step of closing.
+    """
+    timeout_s = _CLOSE_TIMEOUT_S
+    while others := asyncio.all_tasks() - {asyncio.current_task()}:
+        _, pending = await asyncio.wait(others, timeout=timeout_s)
+        for task in pending:
+            task.cancel()
+        timeout_s = _CANCEL_PERIOD_S

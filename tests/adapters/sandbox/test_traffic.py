@@ -46,3 +46,28 @@ def test_one_topic_that_cannot_be_written_holds_up_no_other(monkeypatch: pytest.
         }
     finally:
         flow.stop()
+
+
+def test_stopping_ends_clients_that_cannot_close(monkeypatch):
+    """A producer flushes before it closes, which never ends while its brokers are down."""
+    tasks, started = [], threading.Event()
+
+    async def stuck_client(*_):
+        sender = asyncio.create_task(asyncio.Event().wait())
+        tasks.extend((sender, asyncio.current_task()))
+        try:
+            started.set()
+            await asyncio.Event().wait()
+        finally:
+            try:
+                await asyncio.Event().wait()  # The flush.
+            finally:
+                await asyncio.Event().wait()  # The next step of closing.
+
+    monkeypatch.setattr(traffic, "_create_topics", stuck_client)
+    monkeypatch.setattr(traffic, "_CLOSE_TIMEOUT_S", 0.01)
+    flow = traffic.Traffic("127.0.0.1:1", 3)
+    flow.start()
+    assert started.wait(PATIENCE_S)
+    flow.stop()
+    assert [task.cancelled() for task in tasks] == [True, True]
