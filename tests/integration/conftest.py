@@ -220,6 +220,16 @@ def healed(cluster: Sandbox) -> Iterator[Sandbox]:
     heal(cluster)
 
 
+@pytest.fixture
+def emptied(healed: Sandbox) -> Sandbox:
+    """A healed cluster without the topics of earlier tests, whose replicas would change the impact of a fault."""
+    client = Librdkafka(healed.bootstrap_servers)
+    for topic in client.look().topics:
+        if not topic.startswith("__"):
+            client.delete(topic)
+    return healed
+
+
 def heal(cluster: Sandbox) -> None:
     """Bring back every node, then wait until every replica is in sync and transactions can begin."""
     _wait_until_in_sync(cluster)

@@ -42,9 +42,9 @@ def _often(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture
-def watcher(healed: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher]:
+def watcher(emptied: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher]:
     """Of a cluster that is well."""
-    yield from watching_brokers(healed, tmp_path, report)
+    yield from watching_brokers(emptied, tmp_path, report)
 
 
 @pytest.fixture
@@ -192,6 +192,7 @@ def test_leaders_are_away(watcher: Watcher) -> None:
 
 
 @pytest.mark.zookeeper
+@pytest.mark.usefixtures("emptied")
 def test_a_deletion_waits(healed: Sandbox, tmp_path: Path, report: Report) -> None:
     """KRaft deletes at once; with ZooKeeper every broker with a copy has to take part."""
     assert healed.zookeeper is not None

@@ -44,9 +44,9 @@ def _often(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture
-def watcher(healed: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher]:
+def watcher(emptied: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher]:
     """Of a cluster that is well."""
-    yield from watching_brokers(healed, tmp_path, report)
+    yield from watching_brokers(emptied, tmp_path, report)
 
 
 def format_like(one: Path, other: Path) -> None:
