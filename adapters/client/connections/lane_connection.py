@@ -46,7 +46,10 @@ _MAX_IN_FLIGHT: Final = 16
 _ABANDONED_TIMEOUT_S: Final = 600.0
 """How long to keep waiting for a response whose caller has given up."""
 _BULK_GRACE_S: Final = 1.0
-"""The age up to which the next caller waits for an abandoned bulk request. Leaving a screen abandons healthy ones."""
+"""The age up to which the next caller waits for an abandoned bulk request, plus an allowance for the round trip.
+
+Leaving a screen abandons healthy requests.
+"""
 
 _REQUEST_FRAME_BYTES: Final = 18
 """The size of a request's length, API key, version, correlation ID and length-prefixed client ID `ktui`."""
@@ -374,9 +377,9 @@ class LaneConnection:
         grace_s = min(deadline, self._bulk_overdue_at) - asyncio.get_running_loop().time()
         if grace_s > 0 and not connection.partial_bytes:
             await asyncio.wait((request,), timeout=grace_s)
-        if (
-            connection.partial_bytes
-        ):  # The node has done its work, and the rest would only occupy a slow link.
+        # The node has done its work, and the rest would only occupy a slow link.
+        if connection.partial_bytes:
+            self._last_contact_at = asyncio.get_running_loop().time()  # The caller's timeout starts over.
             self._retire(connection)
 
     async def _ensure_connected(self, deadline: float, timeout_s: float, *, is_urgent: bool) -> Connection:

@@ -187,6 +187,26 @@ async def test_a_bulk_request_does_not_wait_for_the_rest_of_an_abandoned_respons
         assert await ask(link) == b"fresh"
 
 
+async def test_waiting_for_an_abandoned_response_does_not_use_up_the_timeout(monkeypatch):
+    def cancel_and_respond(request):
+        first.cancel()
+        stub.answers[METADATA] = b"fresh"
+        return bytes(500_000)
+
+    async def read_twice():
+        with contextlib.suppress(asyncio.CancelledError):
+            await ask(link)
+        first.uncancel()
+        return await ask(link)
+
+    monkeypatch.setattr("ktui.adapters.client.connections.lane_connection._BULK_GRACE_S", FOR_EVER_S)
+    stub = Stub(answers={METADATA: cancel_and_respond}, sends_bytes=1_000)
+    async with pool_of(stub) as pool:
+        link = pool.link(stub.address, Lane.BULK, timeout_s=1.0)
+        first = asyncio.create_task(read_twice())
+        assert await first == b"fresh"
+
+
 async def test_a_broker_that_cannot_read_settings_is_asked_for_them_once() -> None:
     """Each question keeps one of its request handlers, until it has answered or given up."""
     stub = Stub(answers={METADATA: lambda request: None})
