@@ -85,6 +85,16 @@ async def find_consuming_groups(admin: AdminClient, topic: TopicDescription) -> 
     return (await _search(admin, topic)).readers
 
 
+async def read_consumers(
+    context: PlanContext, topic: TopicDescription
+) -> tuple[tuple[ReadingGroup, ...] | None, tuple[str, ...]]:
+    """Return the groups that consume the topic, or None if they are unknown, and a warning if there may be others."""
+    found = await best_effort(_search(context.admin, topic), within_s=context.target.timeout_s)
+    if found is UNKNOWN:
+        return None, ()
+    return (None if found.gap and not found.readers else found.readers), found.warnings
+
+
 async def _search(admin: AdminClient, topic: TopicDescription) -> _Search:
     brokers = list((await admin.identity()).brokers)
     results = await asyncio.gather(
@@ -216,9 +226,16 @@ async def _read_groups_on_broker(
         gap = gap or reason
         found += [group for group in batch if group.name in names]
     found.sort(key=lambda group: group.state in EMPTY_STATES)
-    if len(found) > _MAX_DESCRIBED_GROUPS:
-        gap = f"broker {broker} coordinates {len(found):,} on this topic, and ktui reads {_MAX_DESCRIBED_GROUPS}"
-    return await read_groups(link, found[:_MAX_DESCRIBED_GROUPS]), gap
+    reports = await read_groups(link, found[:_MAX_DESCRIBED_GROUPS])
+    gap = gap or next(
+        (one.reason for one in reports.values() if one.offsets is None or one.seen is None), None
+    )
+    if not gap and len(found) > _MAX_DESCRIBED_GROUPS:
+        gap = (
+            f"broker {broker} coordinates {len(found):,} groups that consume {topic.name}, "
+            f"and ktui checks only {_MAX_DESCRIBED_GROUPS}"
+        )
+    return reports, gap
 
 
 def _summarize_group(

@@ -31,9 +31,8 @@ from ktui.adapters.changes.dead_letters.selection import (
 )
 from ktui.adapters.changes.dead_letters.sender import RESUME_HINT, DeadLetterSender
 from ktui.adapters.changes.evidence import ChangeEvidence, acknowledged_evidence
-from ktui.adapters.changes.groups.readers import find_consuming_groups
+from ktui.adapters.changes.groups.readers import read_consumers
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import ChangePlan, ChangeStage, PlanDraft
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics.remote_metadata import (
@@ -217,14 +216,10 @@ class SendBackOperation(Operation[SendBack]):
         choice.in_transactions = not change.without_transactions and await _may_use_transactions(
             admin, change
         )
-        readers = {
-            target.topic.name: unknown_to_none(
-                await best_effort(
-                    find_consuming_groups(admin, target.topic), within_s=context.target.timeout_s
-                )
-            )
-            for target in choice.written_to
+        consumers = {
+            target.topic.name: await read_consumers(context, target.topic) for target in choice.written_to
         }
+        readers = {name: groups for name, (groups, _) in consumers.items()}
         return PlanDraft(
             replace(change, choice=choice, tally=SendBackProgress(stop=change.tally.stop)),
             request=f"Produce {plan_text.format_letter_count(len(choice.letters))} from {change.topic}",
@@ -237,6 +232,7 @@ class SendBackOperation(Operation[SendBack]):
             warnings=(
                 *(text for topic in readers for text in remote_metadata_warnings(topic)),
                 *plan_text.plan_warnings(change, choice, readers),
+                *dict.fromkeys(text for _, warnings in consumers.values() for text in warnings),
                 *faults,
                 *_missing_cause_warnings(change, choice),
             ),

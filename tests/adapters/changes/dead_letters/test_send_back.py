@@ -35,6 +35,7 @@ from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.journal import Journal
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.little_groups import LittleGroups
 from tests.adapters.changes.little_letters import DLQ, LittleLetters, Stored, with_letters
 from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, streams_headers
 from tests.support.virtual_time import run_virtual
@@ -109,6 +110,17 @@ def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:
     assert stage.seen == ALL
     with pytest.raises(NothingToDoError, match="6 dead letters were already sent to orders"):
         stage.plan()
+
+
+@pytest.mark.parametrize("readable", [(), ("audit",)])
+def test_an_unreadable_group_is_not_taken_for_no_group(stage, readable):
+    admin = stage.little.admin
+    offsets = {name: {("orders", 0): 0} for name in ("billing", *readable)}
+    LittleGroups(admin, offsets, fetch_errors={"billing": ErrorCode.NOT_COORDINATOR})
+    warnings = " ".join(stage.plan().warnings)
+    assert "groups could not be checked" in warnings
+    assert "may never be processed" not in warnings
+    assert ("audit" in warnings) == bool(readable)
 
 
 def test_only_what_the_plan_has_shown_is_sent(stage: Stage) -> None:

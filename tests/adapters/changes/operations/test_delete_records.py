@@ -8,6 +8,7 @@ import pytest
 
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
@@ -36,3 +37,18 @@ async def test_groups_that_cannot_be_listed_are_unknown(admin: FakeAdmin, operat
     del admin.link.answers[ApiKey.LIST_GROUPS]
     plan = await operator_of().plan(DeleteRecords("orders", 6))
     assert "Cannot determine which groups" in plan.warnings[-1]
+
+
+async def test_a_coordinator_that_moves_during_the_search_is_reported(admin, operator_of):
+    groups = with_groups(admin)
+    admin.brokers = {1: "one:9092"}
+    fetch = admin.link.answers[ApiKey.OFFSET_FETCH]
+
+    def respond_and_move(request):
+        response = fetch(request)
+        groups.fetch_errors["billing"] = ErrorCode.NOT_COORDINATOR
+        return response
+
+    admin.link.answers[ApiKey.OFFSET_FETCH] = respond_and_move
+    plan = await operator_of().plan(DeleteRecords("orders", 6))
+    assert "groups could not be checked" in " ".join(plan.warnings)
