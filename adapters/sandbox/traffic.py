@@ -262,7 +262,7 @@ async def _end_other_tasks() -> None:
     """
     timeout_s = _CLOSE_TIMEOUT_S
     while others := asyncio.all_tasks() - {asyncio.current_task()}:
-        _, pending = await asyncio.wait(others, timeout=timeout_s)
-        for task in pending:
+        await asyncio.wait((asyncio.gather(*others, return_exceptions=True),), timeout=timeout_s)
+        for task in others:
             task.cancel()
         timeout_s = _CANCEL_PERIOD_S
