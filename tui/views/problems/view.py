@@ -160,7 +160,10 @@ class ProblemsView(DetailedTableView):
         previous_key = self.table.cursor_key
         super().show_model(model)
         if self._is_on_note and not was_on_note and self.table.cursor_key != previous_key:
-            self.table.move_to_index(0)  # The selected problem is gone, but others may remain above.
+            # The selected problem is gone, so move on to the worst one that remains.
+            for problem in self.state.problems.counted_problems:
+                if self.table.move_to_key(problem.key):
+                    break
         self.table.set_columns(tuple(self.columns(self.spark_width)))
 
     @property
