@@ -85,7 +85,7 @@ def _describe_identity_error(error: ssl.SSLError, setting: str, password: str) -
 def _temporary_key_file(pem: str, password: str) -> Iterator[tuple[str, str]]:
     """Yield the path of a file with this key and chain, and its password. The ssl module reads keys only from files.
 
-    On Linux the file is in memory. Elsewhere it is a private temporary file, in which the key is always encrypted.
+    The file is in memory where Linux allows it. Otherwise it is a private temporary file with the key encrypted.
     """
     if _DESCRIPTORS.exists() and (descriptor := _create_memory_file()) is not None:
         with os.fdopen(descriptor, "wb") as memory:
