@@ -15,12 +15,15 @@ from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.launch import Runtime
 from ktui.adapters.sandbox.locked_jars import release_name
+from ktui.adapters.sandbox.nodes.readiness import brokers_known_to
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.releases import exact_version
 from ktui.adapters.sandbox.spec import HOST, FaultAction, Role
 from tests.integration.test_security import running
+from tests.support.clients.independent import wait_until
 from tests.support.network.far_network import FarNetwork
 from tests.support.network.strangers import Forwarder
+from tests.support.patience import SERVER_PATIENCE_S
 
 _LISTEN: Final = """
 import socket, sys
@@ -50,6 +53,9 @@ def by_hand(
     config = at.data_dir / "config" / f"broker-{broker}-by-hand.properties"
     config.write_text(own.read_text(encoding="ascii") + properties_text(properties or {}), encoding="ascii")
     with running(runtime, config, at.data_dir / "logs" / f"broker-{broker}-by-hand.log", inside=inside):
+        # Ask the broker itself: the others can still list it from before the stop.
+        (port,) = (node.port for node in at.nodes if node.role is Role.BROKER and node.id == broker)
+        wait_until(lambda: broker in brokers_known_to(port), SERVER_PATIENCE_S, "the broker has started")
         yield
 
 
