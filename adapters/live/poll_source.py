@@ -316,6 +316,8 @@ class PollSource:
                 poller.hurry()
         if were_known:
             self.topics.hurry()
+        if self.state.fault_locations(self.advertised.what):
+            self.advertised.hurry()
         asyncio.get_running_loop().call_later(BROKER_STARTUP_GRACE_S, self._retry_failed_pollers)
 
     def _retry_failed_pollers(self) -> None:

@@ -86,8 +86,13 @@ async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyP
 
 
 def test_the_list_of_clusters_names_the_address_until_one_broker_is_reachable(
-    server: Foreign, knowing: Knowing
+    server: Foreign, knowing: Knowing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    # The new address alone must trigger a probe: the one that a refresh starts can still use the old address.
+    monkeypatch.setattr("ktui.adapters.polling.advertised.PROBE_PERIOD_S", 3_600.0)
+    monkeypatch.setattr(
+        "ktui.adapters.live.poll_source.PollSource.refresh", lambda source: source.brokers.hurry()
+    )
     known = knowing(profile("a", server.address))
     silent = becomes(known, "a", lambda glance: glance.health is ClusterHealth.SILENT)
     assert silent.trouble == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
