@@ -88,6 +88,17 @@ async def test_the_cursor_does_not_fall_from_a_resolved_problem_to_a_note(row, b
         assert after in ui.line_with("▌")
 
 
+@pytest.mark.parametrize(("resolved", "selected"), [("a", "b is offline"), ("b", "no active controller")])
+async def test_the_cursor_moves_to_a_similar_problem_or_else_to_the_worst(resolved, selected):
+    topics = [topic(name, [partition(0, [1, 2, 3], isr)]) for name, isr in (("a", []), ("b", []), ("c", [1]))]
+    leaderless = {"controller": None, "has_no_controller": True}
+    async with console(kraft(topics, **leaderless)) as ui:
+        await ui.press("5", *["down"] * (1 + "ab".index(resolved)))
+        assert f"{resolved} is offline" in ui.line_with("▌")
+        await ui.give(kraft([one for one in topics if one.name != resolved], **leaderless))
+        assert selected in ui.line_with("▌")
+
+
 async def test_every_kind_has_a_row_and_enter_goes_to_what_it_is_about() -> None:
     lost = replace(small(), controller=None, controller_reason="no quorum leader", has_no_controller=True)
     late = detail("billing", part(0, 0, 50, status=LagStatus.STALLED, behind_s=900.0))

@@ -154,26 +154,29 @@ class ProblemsView(DetailedTableView):
     def show_model(self, model: RowModel) -> None:
         """Show the rows and switch the columns with them, so that rows never appear under another mode's headings."""
         self.table.can_mark = not isinstance(model, problem_rows.ProblemListRows)
-        was_on_note = self._is_on_note
-        if was_on_note:
+        before = self._displayed_problem
+        if before is not None and before.severity is Severity.NOTE:
             self.table.stay_on_top()  # A new problem matters more than the note that it pushes down.
-        previous_key = self.table.cursor_key
         super().show_model(model)
-        if self._is_on_note and not was_on_note and self.table.cursor_key != previous_key:
-            # The selected problem is gone, so move on to the worst one that remains.
+        after = self._displayed_problem
+        if (
+            before is not None
+            and after is not None
+            and before.key != after.key
+            and not _are_alike(before, after)
+        ):
+            # The selected problem is gone, and the user is not working through a series of similar ones.
             for problem in self.state.problems.counted_problems:
                 if self.table.move_to_key(problem.key):
                     break
         self.table.set_columns(tuple(self.columns(self.spark_width)))
 
     @property
-    def _is_on_note(self) -> bool:
-        """Return whether the cursor is on a note in the displayed rows, which may be older than the state."""
+    def _displayed_problem(self) -> Problem | None:
+        """Return the problem under the cursor as it is displayed, even if the state no longer has it."""
         model, index = self.table.model, self.table.cursor_index
         return (
-            isinstance(model, problem_rows.ProblemListRows)
-            and index >= 0
-            and model.problems[index].severity is Severity.NOTE
+            model.problems[index] if isinstance(model, problem_rows.ProblemListRows) and index >= 0 else None
         )
 
     def details(self) -> Steps[Sequence[Line]]:
@@ -385,6 +388,10 @@ class ProblemsView(DetailedTableView):
         if isinstance(model, problems.PartitionProblemRows):
             return {model.problems.at(row)[1].name for row in visible}
         return ()
+
+
+def _are_alike(one: Problem, other: Problem) -> bool:
+    return one.kind is other.kind and one.severity is other.severity
 
 
 def _parse_snooze_duration(text: str) -> float:
