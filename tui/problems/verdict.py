@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -42,6 +43,10 @@ def health_verdict(
         return HealthIndicator(f"STALE {age(silence_s)}", Tone.BAD)
     if worst is not None:
         more = len(problems.counted_problems) - 1
+        offline = snapshot.topics.health.offline
+        if worst.about.broker is not None and 0 < worst.effect.offline < offline:
+            # The headline does not name the broker, so its count reads as the cluster's.
+            worst = replace(worst, effect=replace(worst.effect, offline=offline, topic=None))
         text = headline(worst, times, now, title_width) + (f" (+{number(more)} more)" if more else "")
         return HealthIndicator(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
     if not snapshot.is_loaded:

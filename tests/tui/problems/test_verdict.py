@@ -125,3 +125,11 @@ def test_what_is_not_known_is_named_where_nothing_is_listed() -> None:
     assert calm(replace(small(), faults=(lost,))) == (
         "No problems found so far. Unknown: zookeeper. 30 partitions, all in sync."
     )
+
+
+def test_the_header_counts_the_offline_partitions_of_all_missing_brokers():
+    topics = [
+        topic(name, [partition(0, [at], [at], leader=-1)]) for name, at in (("a", 2), ("b", 2), ("c", 3))
+    ]
+    header = seen(kraft(topics, brokers=(*GONE, broker(3, BrokerState.MISSING))))
+    assert header.words.startswith("3 partitions")
