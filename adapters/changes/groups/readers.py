@@ -198,7 +198,8 @@ def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
         yield f"This topic is being consumed by {first_few(active, _MAX_NAMED_GROUPS)}."
     stopped = sorted((one for one in readers if not one.is_active), key=lambda one: -(one.lag or 0))
     if behind := [f"{one.group} (lag {one.lag:,})" for one in stopped if one.lag]:
-        yield f"Groups that will lose unread records: {first_few(behind, _MAX_NAMED_GROUPS)}."
+        subject = "Other groups" if active else "Groups"
+        yield f"{subject} that will lose unread records: {first_few(behind, _MAX_NAMED_GROUPS)}."
     if unmeasured := [f"{one.group} (lag unknown)" for one in stopped if one.lag is None]:
         yield f"Groups that may lose unread records: {first_few(unmeasured, _MAX_NAMED_GROUPS)}."
     if unknown := [reader.group for reader in readers if reader.commit_age_s is UNKNOWN]:

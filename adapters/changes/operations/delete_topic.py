@@ -129,7 +129,8 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
                 len(topic.partitions),
                 definition.replication_factor,
                 topic_id=topic.id,
-                size_bytes=unknown_to_none(size),
+                # The console's sizes can be older than the topic's first records.
+                size_bytes=None if size == 0 and offsets else unknown_to_none(size),
                 is_internal=topic.is_internal,
                 last_write_ms=unknown_to_none(last_write_ms),
                 is_empty=offsets == 0,

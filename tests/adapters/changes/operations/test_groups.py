@@ -406,6 +406,12 @@ async def test_groups_past_the_limit_are_reported(stage: Stage, count: int) -> N
     assert (f"broker 1 coordinates {count}" in warnings) == (count > 50)
 
 
+async def test_a_topic_with_records_never_has_a_size_of_zero(stage):
+    stage.admin.size = 0
+    impact = (await stage.plan(DeleteTopic("orders"))).impact
+    assert (impact.offsets, impact.size_bytes) == (20, None)
+
+
 async def test_readers_that_could_not_be_asked_for_are_not_known(stage: Stage) -> None:
     del stage.admin.link.answers[ApiKey.LIST_GROUPS]
     plan = await stage.plan(DeleteTopic("orders"))
