@@ -27,6 +27,7 @@ from ktui.adapters.sandbox.layout import (
     check_spec,
     controller_servers,
     kafka_nodes,
+    new_id,
     new_state,
     ports_needed,
     remove_sandbox,
@@ -64,6 +65,7 @@ from ktui.adapters.sandbox.spec import (
 )
 from ktui.adapters.sandbox.state import Node, SandboxState, load_state, save_state
 from ktui.adapters.sandbox.storage import (
+    _empty_storage,
     format_migrating_controller,
     format_storage,
     read_stored_cluster_id,
@@ -180,6 +182,26 @@ class Sandbox:
                 case FaultAction.RESTART:
                     self._restart_node(node.name)
             return self.status()
+
+    def replace_disk(self, name: str, *, changes_port: bool = False) -> None:
+        """Kill a broker or controller and give it an empty disk, which in KRaft mode has a new directory ID.
+
+        The node stays down until it is restarted. With `changes_port`, a broker also gets a new address.
+        """
+        with self._lock():
+            state = self._require_state()
+            node = faults.find_node(state, name)
+            if node not in kafka_nodes(state):
+                raise SandboxError(f"{name} is not a broker or controller")
+            if changes_port and node.role is not Role.BROKER:
+                raise SandboxError(
+                    f"{name} cannot change its port, because the other nodes have it in their config"
+                )
+            faults.kill(node)
+            port = claim_ports(self._data_dir, 1, keeps=True)[0] if changes_port else node.port
+            node = replace(node, port=port, directory_id=new_id() if state.uses_kraft(node) else "")
+            self._save_node(node)
+            _empty_storage(self._data_dir, state, node)
 
     def migrate(self, *, skipping: Collection[str] = ()) -> SandboxStatus:
         """Start migrating a running ZooKeeper cluster to KRaft: add a controller and restart each broker.

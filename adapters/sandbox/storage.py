@@ -65,6 +65,15 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
         _write_meta_properties(data_dir, state, node)
 
 
+def _empty_storage(data_dir: Path, state: SandboxState, node: Node) -> None:
+    """Delete a stopped node's data. A KRaft node is formatted again, without a list of voters."""
+    directory = node_data_dir(data_dir, node)
+    shutil.rmtree(directory)
+    directory.mkdir()
+    if state.uses_kraft(node):
+        _write_meta_properties(data_dir, state, node)
+
+
 def read_stored_cluster_id(data_dir: Path, state: SandboxState) -> str:
     """Read a ZooKeeper cluster's ID from its first broker's `meta.properties`.
 

@@ -71,3 +71,21 @@ def test_only_what_a_sandbox_made_is_deleted_with_it(sandbox: Sandbox, tmp_path:
     sandbox.down(deletes_data=True)
     assert [path.name for path in tmp_path.iterdir()] == ["src"]
     assert file.exists()
+
+
+def test_replace_disk_deletes_the_data_and_changes_the_directory_id(sandbox: Sandbox, tmp_path: Path) -> None:
+    spec = SandboxSpec(SandboxMode.KRAFT, tmp_path, brokers=1, controllers=1)
+    before = new_state(spec, range(20_000, 20_000 + ports_needed(spec)))
+    save_state(tmp_path, before)
+    directory = tmp_path / "data" / "broker-1"
+    (directory / "orders-0").mkdir(parents=True)
+
+    sandbox.replace_disk("broker-1")
+
+    after = load_state(tmp_path)
+    assert after is not None
+    assert after.nodes[0].directory_id != before.nodes[0].directory_id
+    assert [path.name for path in directory.iterdir()] == ["meta.properties"]
+    assert f"directory.id={after.nodes[0].directory_id}" in (directory / "meta.properties").read_text()
+    with pytest.raises(SandboxError, match="cannot change its port"):
+        sandbox.replace_disk("controller-101", changes_port=True)
