@@ -184,7 +184,8 @@ class TailContext:
         for cursor in self.cursors.values():
             cursor.start = cursor.position = cursor.stop = None
             cursor.last_epoch, cursor.is_added, cursor.is_out_of_range = -1, False, False
-            cursor.pending_from = None
+            cursor.pending_from = cursor.missing_start = cursor.why_start_unknown = None
+            cursor.lost = 0
         self.wake.set()
 
     @property

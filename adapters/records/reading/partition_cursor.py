@@ -83,6 +83,12 @@ class PartitionCursor:
     silent_since: float | None = None
     """The loop time since which the partition has been waiting for a response, or None if it is not waiting."""
     patience_s: float = SILENCE_TIMEOUT_S
+    missing_start: int | None = None
+    """The requested start offset, if it is outside the log. Reading then starts at the nearest offset."""
+    why_start_unknown: str | None = None
+    """The reason that the offset for the start time is unknown, which makes the read incomplete."""
+    lost: int = 0
+    """The number of offsets that were deleted before they could be read."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""

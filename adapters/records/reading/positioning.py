@@ -105,6 +105,7 @@ def _clamp_position(context: TailContext, cursor: PartitionCursor, first: int, e
     if before < first:
         skipped = first - before if cursor.stop is None else max(0, min(first, cursor.stop) - before)
         context.lost += skipped
+        cursor.lost += skipped
         cursor.position = first
         context.note(
             f"Partition {cursor.partition}: {skipped:,} offsets starting at {before:,} were deleted before "
@@ -181,7 +182,11 @@ def _initialize_cursor(
     requested = (
         earliest if cursor.is_added else _requested_offset(start, cursor.partition, earliest, latest, since)
     )
-    cursor.start = cursor.position = min(max(requested, earliest), max(latest, earliest))
+    is_explicit = isinstance(start, Offset | StartOffsets)
+    # An explicit offset may lie behind an open transaction.
+    last = cursor.high_watermark if is_explicit else latest
+    cursor.start = cursor.position = min(max(requested, earliest), max(last, earliest))
+    cursor.missing_start = requested if is_explicit and requested != cursor.start else None
     cursor.reaches_back = isinstance(start, LastRecords) and earliest < cursor.start < latest
     cursor.stop = None if context.spec.follows else max(latest, cursor.start)
 
