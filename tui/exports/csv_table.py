@@ -8,9 +8,11 @@ from typing import Final
 
 from ktui.adapters.common.exact_json import ExactFloat
 
-_FORMULA_PREFIXES: Final = ("=", "+", "-", "@")
-_NEGATIVE_INTEGER: Final = re.compile(r"-[1-9][0-9]{0,18}")
-_NEEDS_QUOTES: Final = frozenset(',"\r\n')
+_FORMULA_PREFIXES: Final = ("=", "+", "-", "@", "\t", "\r", "\n")
+_NUMBER: Final = re.compile(r"[+-](?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?")
+"""Decimals, Protobuf's 64-bit integers, keys and configs are text, but must still add up."""
+_NEEDS_QUOTES: Final = frozenset(',;\t"\r\n')
+"""Spreadsheets may also split at semicolons and tabs, which could start a formula in the middle of a cell."""
 
 
 def csv_lines(titles: Iterable[str], rows: Iterable[Iterable[object]]) -> Iterator[str]:
@@ -27,12 +29,7 @@ def csv_line(cells: Iterable[object]) -> str:
 
 def looks_like_formula(text: str) -> bool:
     """Return whether a spreadsheet would evaluate a cell that contains this text."""
-    return text.startswith(_FORMULA_PREFIXES)
-
-
-def config_csv_value(value: object) -> object:
-    """Return a negative config value as a number, so that `retention.ms=-1` is not escaped as a formula."""
-    return int(value) if isinstance(value, str) and _NEGATIVE_INTEGER.fullmatch(value) else value
+    return text.startswith(_FORMULA_PREFIXES) and not _NUMBER.fullmatch(text)
 
 
 def _cell_text(value: object) -> str:
@@ -56,5 +53,5 @@ def _cell_text(value: object) -> str:
 
 
 def _quote(text: str) -> str:
-    """Quote a cell if it contains a comma, a quote or a line break."""
+    """Quote a cell if it contains a separator, a quote or a line break."""
     return text if _NEEDS_QUOTES.isdisjoint(text) else '"' + text.replace('"', '""') + '"'

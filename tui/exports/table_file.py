@@ -15,7 +15,7 @@ from typing import Final
 from ktui.adapters.common.exact_json import ExactFloat
 from ktui.lower_bound import LowerBound
 from ktui.tui.cells.values import Timestamp, cell_value
-from ktui.tui.exports.csv_table import config_csv_value, csv_lines
+from ktui.tui.exports.csv_table import csv_lines
 from ktui.tui.exports.event_json import format_timestamp
 from ktui.tui.exports.new_files import open_private
 from ktui.tui.lists.slices import BUDGET_S
@@ -25,8 +25,6 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec
 
 _LINES_PER_WRITE: Final = 2_000
-_CONFIG_VALUE_FIELD: Final = "value"
-"""The column that identifies a table of topic, broker or connector configs."""
 
 
 def field_name(column: ColumnSpec) -> str:
@@ -38,8 +36,6 @@ def table_lines(rows: RowModel, columns: Sequence[ColumnSpec], file_format: str)
     """Yield the lines of a `csv` file with a header, or of a `json` array with one object per row."""
     names, records = [field_name(column) for column in columns], _records(rows, columns)
     if file_format == "csv":
-        if _CONFIG_VALUE_FIELD in names:
-            records = ([*map(config_csv_value, values)] for values in records)
         yield from csv_lines(names, records)
         return
     yield "["

@@ -8,9 +8,10 @@ import io
 import pytest
 
 from ktui.tui.exports.csv_table import csv_line, csv_lines
+from ktui.tui.exports.record_fields import fields_csv
 
 
-@pytest.mark.parametrize("text", ["=1+1", "+1", "-5", "@SUM(A1)"])
+@pytest.mark.parametrize("text", ["=1+1", "+1+1", "-5-A1", "-", "-e5", "-inf", "@SUM(A1)"])
 def test_text_that_looks_like_a_formula_gets_a_prefix(text: str) -> None:
     assert csv_line([text, [text, "b"], f"a{text}"]) == f"'{text},'{text} b,a{text}"
 
@@ -24,3 +25,19 @@ def test_a_csv_reader_gets_the_same_text_back() -> None:
     rows = [[text] for text in ("a,b", 'say "hi"', "two\nlines", "cr\r", " padded ", "\x1b[31m", "日本", "")]
     text = "".join(f"{line}\n" for line in csv_lines(["name"], rows))
     assert list(csv.reader(io.StringIO(text, newline=""))) == [["name"], *rows]
+
+
+@pytest.mark.parametrize("text", ["-40.00", "-7", "+4915112345678", "-1.5E-7", "-.5", "-" + "9" * 38])
+def test_a_number_in_a_string_is_not_prefixed(text: str) -> None:
+    assert csv_line([text]) == fields_csv([f'"{text}"']) == text
+
+
+@pytest.mark.parametrize("space", ["\t", "\r", "\n"])
+def test_a_formula_after_a_tab_or_line_break_gets_a_prefix(space: str) -> None:
+    assert csv_line([f"{space}=1+1"]) == f'"\'{space}=1+1"'
+
+
+@pytest.mark.parametrize("separator", [";", "\t"])
+def test_other_separators_do_not_start_a_formula_cell(separator: str) -> None:
+    text = f"a{separator}=1+1{separator}b"
+    assert list(csv.reader([csv_line([text])], delimiter=separator)) == [[text]]

@@ -18,7 +18,6 @@ from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.exports.csv_table import config_csv_value
 from ktui.tui.text.sanitise import safe
 
 _CSV_COLUMNS: Final = ("name", "value", "source", "sensitive", "read_only")
@@ -54,7 +53,7 @@ async def show_configs(
         )
     entries = [_config_document(value, is_documented=is_documented) for value in selected]
     if as_csv:
-        print_csv((*_CSV_COLUMNS, *(("documentation",) if is_documented else ())), map(_csv_entry, entries))
+        print_csv((*_CSV_COLUMNS, *(("documentation",) if is_documented else ())), entries)
         return ExitCode.DONE
     if as_json:
         print_json({"configs": entries})
@@ -92,10 +91,6 @@ def _config_document(value: ConfigValue, *, is_documented: bool) -> dict[str, ob
         "read_only": value.is_read_only,
     }
     return entry | ({"documentation": value.documentation} if is_documented else {})
-
-
-def _csv_entry(entry: dict[str, object]) -> dict[str, object]:
-    return entry | {"value": config_csv_value(entry["value"])}
 
 
 def _config_row(value: ConfigValue, *, is_documented: bool) -> tuple[str, ...]:
