@@ -1,7 +1,8 @@
 """Runs a profile's decoder commands.
 
 A command is one long-running process, started without a shell. For each line of base64 on its standard input, it
-writes one line: JSON, or an empty line if it cannot decode the data.
+writes one line: JSON, or an empty line if it cannot decode the data. Responses carry no ID, so one surplus line would
+shift all later ones. Output is therefore used only after `DecoderProcess._check_alignment` has passed.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import threading
 import time
 from base64 import b64encode
 from collections import OrderedDict
+from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import PurePath
 from typing import Final
@@ -35,6 +37,7 @@ _MAX_CACHED_BYTES: Final = 3 * MAX_WHOLE_BYTES
 _ENTRY_OVERHEAD: Final = 300
 _PIPE_BYTES: Final = 1 << 16
 _MAX_STDERR_BYTES: Final = 300
+_SURPLUS_LINE: Final = "wrote more than one line for a record; it must log to standard error"
 
 
 class DecoderCommandError(ConfigError):
@@ -53,6 +56,7 @@ class DecoderProcess:
         self._stderr = b""
         self._failure = ""
         self._restart_at = 0.0
+        self._is_output_repeatable = True
 
     def cached(self, data: bytes) -> str | None:
         """Return the output for the data if it is known, without waiting."""
@@ -68,18 +72,43 @@ class DecoderProcess:
 
     def decode(self, data: bytes) -> str | None:
         """Return the JSON for the data or `UNDECODED`, blocking until it arrives. Return None if the command fails."""
+        return self._decode_batch([data])[data]
+
+    def _decode_batch(self, batch: Iterable[bytes]) -> dict[bytes, str | None]:
+        """Decode like `decode`. A failure discards all new output, because it may belong to other data."""
         with self._lock:
-            if data in self._outputs or time.monotonic() < self._restart_at:
-                return self._outputs.get(data)
+            known = {data: self._outputs.get(data) for data in batch}
+            missing = [data for data, output in known.items() if output is None]
+            if not missing or time.monotonic() < self._restart_at:
+                return known
             try:
-                line = self._exchange(self._process or self._start(), b64encode(data) + b"\n")
-                output = _parse_response(line)
+                process = self._process or self._start()
+                outputs = {data: self._request(process, data) for data in missing}
+                self._check_alignment(process, missing[0], outputs[missing[0]])
             except (DecoderCommandError, OSError) as error:
                 self._failure, self._restart_at = str(error), time.monotonic() + _RESTART_AFTER_S
                 self.stop()
-                return None
-            self._remember(data, output)
-            return output
+                return known
+            for data, output in outputs.items():
+                self._remember(data, output)
+            return known | outputs
+
+    def _request(self, process: subprocess.Popen[bytes], data: bytes) -> str:
+        return _parse_response(self._exchange(process, b64encode(data) + b"\n"))
+
+    def _check_alignment(self, process: subprocess.Popen[bytes], data: bytes, output: str) -> None:
+        """Repeat an earlier request. Raises DecoderCommandError if responses lag behind their requests."""
+        if self._is_output_repeatable and self._request(process, data) == output:
+            return
+        # Either the real response is still to come, or the output varies, for example with the current time.
+        assert process.stdout is not None
+        with selectors.DefaultSelector() as selector:
+            selector.register(process.stdout, selectors.EVENT_READ)
+            has_output = selector.select(RESPONSE_TIMEOUT_S if self._is_output_repeatable else 0)
+        if has_output:
+            _read_output(process, process.stdout.fileno(), is_request_sent=False)
+            raise DecoderCommandError(_SURPLUS_LINE)
+        self._is_output_repeatable = False
 
     def stop(self) -> None:
         """End the process and its children."""
@@ -173,7 +202,7 @@ def _read_output(process: subprocess.Popen[bytes], pipe: int, *, is_request_sent
         )
     # A surplus line would be taken for the next record.
     if b"\n" in (chunk[:-1] if is_request_sent else chunk):
-        raise DecoderCommandError("wrote more than one line for a record")
+        raise DecoderCommandError(_SURPLUS_LINE)
     return chunk
 
 

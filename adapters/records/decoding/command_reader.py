@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from functools import lru_cache
 from typing import Final
@@ -89,4 +90,11 @@ class CommandReader:
 
 
 def _decode_all(requests: Iterable[Request]) -> dict[Request, str | None]:
-    return {(process, data): process.decode(data) for process, data in requests}
+    batches: defaultdict[DecoderProcess, list[bytes]] = defaultdict(list)
+    for process, data in requests:
+        batches[process].append(data)
+    return {
+        (process, data): output
+        for process, batch in batches.items()
+        for data, output in process._decode_batch(batch).items()
+    }

@@ -12,7 +12,7 @@ import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.data_formats import TEXT_FORMATS
-from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.masking import MASK, MaskRule
 from ktui.adapters.records.decoding import command
 from ktui.tui.cli.records.decoding import create_decoder
@@ -91,3 +91,37 @@ async def test_standard_error_is_not_quoted_under_a_mask(profile: Profile) -> No
     await decoder.prepare([record(0)])
     assert "status 1" in str(decoder.command_error)
     assert "secret" not in f"{decoder.command_error} {decoder.read_part(record(0), RecordPart.VALUE)}"
+
+
+LOGGING = """
+import base64, json, sys, time
+for number, line in enumerate(sys.stdin):
+    if number == {log_at}:
+        print(json.dumps(dict(level="info")), flush=True)
+    time.sleep(0.05)
+    print(base64.b64decode(line).decode(), flush=True)
+"""
+
+
+@pytest.mark.parametrize(("count", "log_at"), [(1, 0), (4, 0), (4, 2), (4, 3)])
+async def test_a_json_log_line_fails_the_batch_instead_of_shifting_values(
+    profile: Profile, count: int, log_at: int
+) -> None:
+    decoder = create_decoder(profile(LOGGING.format(log_at=log_at)))
+    records = [record(n, value=b'{"n": %d}' % n) for n in range(count)]
+    await decoder.prepare(records)
+    assert "more than one line" in str(decoder.command_error)
+    shown = [json.loads(decoder.read_part(each, RecordPart.VALUE).text) for each in records]
+    assert shown == [{"n": n} for n in range(count)]
+
+
+async def test_output_that_varies_between_calls_is_accepted(
+    profile: Profile, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(command, "RESPONSE_TIMEOUT_S", 2.0)
+    script = "import sys\nfor number, _ in enumerate(sys.stdin): print([number], flush=True)"
+    decoder = create_decoder(profile(script))
+    for records in ([record(0, value=b"a")], [record(1, value=b"b")]):
+        await decoder.prepare(records)
+        assert decoder.command_error is None
+        assert decoder.read_part(records[0], RecordPart.VALUE).form is TextForm.COMMAND
