@@ -36,11 +36,14 @@ class SelectedRecord(Resource):
 def tail_filter(text: str) -> str:
     """Convert the text after a topic name to a record filter.
 
-    A single plain word becomes a key filter. Any other text is already in the filter syntax of `/`.
+    A single word becomes a key filter, unless it is a filter itself. Any other text is in the filter syntax of `/`.
     """
+    from ktui.adapters.records.filters._key_words import is_valid_filter, key_filter_for
+
     bare = text.strip()
     is_plain = re.fullmatch(r"[^\s=~*^!<>\"'.(:][^\s=~*^!<>\"'(]*", bare) is not None
-    return f"key={bare}" if is_plain and bare != "tombstone" else bare
+    written = f"key={bare}" if is_plain and bare != "tombstone" else bare
+    return written if is_valid_filter(written) else key_filter_for(bare) or written
 
 
 def _parse_tail_location(text: str) -> Location:

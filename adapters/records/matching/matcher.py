@@ -15,6 +15,7 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.formats import read_scalar
+from ktui.adapters.records.filters._key_words import key_filter_for
 from ktui.adapters.records.filters.by_schema import TextDecoders, leaf_conditions
 from ktui.adapters.records.filters.conditions import KeyIs, RecordContents, unwrap
 from ktui.adapters.records.filters.filter import Filter
@@ -220,3 +221,6 @@ class DisplayMatcher:
             names_fields = not self._commands.has_masks
             if hint := field.explain(names_fields=names_fields, is_unwrapped=self._values.is_interpreting):
                 yield hint
+        is_field_missing = any(not field._is_present for field in self._rewriter.fields)
+        if is_field_missing and (key_filter := key_filter_for(self.filter.text)):
+            yield f"To search for this key instead, use {key_filter}."

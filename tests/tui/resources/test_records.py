@@ -1,0 +1,37 @@
+"""The key or filter after the topic in `:tail TOPIC …`."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.tui.resources.records import tail_filter
+from tests.support.searches import offsets, search
+from tests.tui.scripted_tail import record
+
+
+@pytest.mark.parametrize(
+    "key", ["YWJjZA==", "YWJjZGU=", "+/8=", "<id@host>", "a*b", "f(x)", '{"id":1}', "a||b", "a\\b="]
+)
+def test_a_word_that_is_no_filter_is_a_key(key: str) -> None:
+    assert parse_filter(tail_filter(key), 0).exact_key == key.encode()
+
+
+@pytest.mark.parametrize(
+    "text", ["", "status=PAID", "amount>100", "!c42", "(a)", "key=", "key~(", "partition=x", ".a=", "a = "]
+)
+def test_filters_and_mistyped_filters_are_unchanged(text: str) -> None:
+    assert tail_filter(text) == text.strip()
+
+
+@pytest.mark.parametrize("value", [b'{"v": 1}', b"text", None])
+async def test_a_key_that_reads_as_a_missing_field_gets_a_working_suggestion(value: bytes | None) -> None:
+    records = [record(0, key=b"acct=7", value=value), record(1, key=b"other", value=value)]
+    run = await search(tail_filter("acct=7"), records)
+    assert any('key="acct=7"' in hint for hint in run.view().hints)
+    assert offsets(await search('key="acct=7"', records)) == [0]
+
+
+async def test_a_field_that_exists_gets_no_key_suggestion() -> None:
+    run = await search("acct=7", [record(0, value=b'{"acct": 8}')])
+    assert not any("key=" in hint for hint in run.view().hints)
