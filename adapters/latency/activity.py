@@ -70,7 +70,12 @@ def activity_between(before: BrokerCounters, after: BrokerCounters, seconds: flo
         topic_shares=_largest_shares(bytes_in),
         client_shares=_largest_shares(new.client_bytes_in),
         throttled_clients=tuple(sorted(new.throttled_clients)),
+        untimed_phases=frozenset(phase for phase in Phase if not _has_time(new.produce.get(phase, Timer()))),
     )
+
+
+def _has_time(timer: Timer) -> bool:
+    return timer.count is not None and (timer.total_ms is not None or timer.median_ms is not None)
 
 
 def _new_requests(before: Timer, after: Timer) -> int | None:

@@ -75,6 +75,8 @@ class Activity:
     """The busiest topics, each with its share of the incoming bytes."""
     client_shares: tuple[tuple[str, float], ...] = ()
     throttled_clients: tuple[str, ...] = ()
+    untimed_phases: frozenset[Phase] = frozenset()
+    """The phases for which the endpoint exports no time, however many requests there are."""
 
 
 @frozen

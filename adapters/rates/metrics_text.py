@@ -16,6 +16,7 @@ from typing import Any, Final
 
 from ktui.adapters.rates.exact import MAX_IDLE_RATIO, BrokerCounters
 from ktui.adapters.rates.request_counters import (
+    _CONTROL_PLANE,
     JOLOKIA_READS,
     RequestCounters,
     Sample,
@@ -33,6 +34,9 @@ _CONTROLLER_IDLE: Final = f"controller{_IDLE}"
 """Since Kafka 4.2, a combined node has one metric per handler pool, plus one for both pools (KIP-1207)."""
 _BROKER_IDLE: Final = f"broker{_IDLE}"
 _IDLE_SUFFIXES: Final = ("percent", "oneminuterate", "idle")
+_MIN_IDLE_NS: Final = 1e6
+"""A running broker has been idle for longer than this, and neither a ratio nor a percentage gets near it."""
+_BARE_BYTES: Final = ("bytesinpersec", "bytesoutpersec")
 
 BYTES_IN: Final = "kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec"
 BYTES_OUT: Final = "kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec"
@@ -51,6 +55,8 @@ class _CountersBuilder:
     topic_out: dict[str, float] = field(default_factory=dict)
     idle: float | None = None
     idle_ns: float | None = None
+    bare_bytes: list[tuple[bool, str | None, float]] = field(default_factory=list)
+    """The direction, topic and value of byte metrics whose names have no statistic."""
     is_of_broker: bool = False
     """Whether the idle values come from the metric that covers only the broker's handler pool."""
 
@@ -65,6 +71,11 @@ class _CountersBuilder:
 
     def counters(self, requests: RequestCounters) -> BrokerCounters:
         """Build the broker's counters from the collected values."""
+        has_counters = self.topic_in or self.topic_out or (self.bytes_in, self.bytes_out) != (None, None)
+        # Confluent's rules export the counters under these names. Other rules export rates, which have fractions.
+        if not has_counters and all(value.is_integer() for _, _, value in self.bare_bytes):
+            for is_in, topic, value in self.bare_bytes:
+                self.put(is_in=is_in, topic=topic, value=value)
         return BrokerCounters(
             _total_or_sum(self.bytes_in, self.topic_in),
             _total_or_sum(self.bytes_out, self.topic_out),
@@ -86,9 +97,12 @@ class _CountersBuilder:
             return
         if is_of_broker and not self.is_of_broker:
             self.is_of_broker, self.idle, self.idle_ns = True, None, None
-        if normalised.endswith(_COUNTER_SUFFIXES):
+        if not normalised.endswith((*_COUNTER_SUFFIXES, *_IDLE_SUFFIXES)):
+            return
+        # The suffix proves nothing: Confluent's rules name the ratio `_total`, and give the counter no suffix.
+        if value >= _MIN_IDLE_NS or normalised.endswith("count"):
             self.idle_ns = value
-        elif normalised.endswith(_IDLE_SUFFIXES) and 0 <= value <= MAX_IDLE_RATIO:
+        elif 0 <= value <= MAX_IDLE_RATIO:
             self.idle = min(value, 1.0)
 
 
@@ -119,14 +133,16 @@ def _collect_sample(name: str, labels: Mapping[str, str], value: float, builder:
     normalised = _NOT_ALPHANUMERIC.sub("", name.lower())
     full_name = normalised + _NOT_ALPHANUMERIC.sub("", labels.get("name", "").lower())
     if _IDLE in full_name:
-        builder.put_idle(full_name, normalised, value)
+        if _CONTROL_PLANE not in full_name:
+            builder.put_idle(full_name, normalised, value)
         return
-    is_counter = normalised.endswith(_COUNTER_SUFFIXES) and "brokertopicmetrics" in normalised
-    if not is_counter or any(other in full_name for other in _IGNORED_METRICS):
+    if "brokertopicmetrics" not in normalised or any(other in full_name for other in _IGNORED_METRICS):
         return
-    for part, is_in in (("bytesin", True), ("bytesout", False)):
-        if part in full_name:
-            builder.put(is_in=is_in, topic=labels.get("topic") or None, value=value)
+    is_in, topic = "bytesin" in full_name, labels.get("topic") or None
+    if normalised.endswith(_BARE_BYTES):
+        builder.bare_bytes.append((is_in, topic, value))
+    elif normalised.endswith(_COUNTER_SUFFIXES) and (is_in or "bytesout" in full_name):
+        builder.put(is_in=is_in, topic=topic, value=value)
 
 
 def _parse_float(text: str) -> float | None:

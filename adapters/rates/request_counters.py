@@ -39,6 +39,9 @@ JOLOKIA_READS: Final = {
 _LINE_MARKERS: Final = ("roduce", "hrottle", "dle", "ollection")
 _NOT_ALPHANUMERIC: Final = re.compile(r"[^a-z0-9]")
 _PHASES: Final = {f"{phase.replace('_', '')}timems": phase for phase in Phase}
+_CONTROL_PLANE: Final = "controlplane"
+"""The prefix of the threads behind `control.plane.listener.name`, which serve only the controller."""
+_STATISTIC_LABELS: Final = frozenset({"quantile", "percentile", "aggregate", "attribute"})
 _CONCURRENT_COLLECTORS: Final = ("Cycles", "ConcurrentMarkSweep")
 """The endings of collectors whose time includes work that does not pause the broker."""
 
@@ -88,8 +91,8 @@ def parse_request_counters(samples: Iterable[Sample]) -> RequestCounters:
         full_name = name + _normalise(labels.get("name", ""))
         if "requestmetrics" in name:
             if timer := _find_timer(counters, full_name, labels.get("request")):
-                _set_statistic(timer, name, labels.get("quantile"), value)
-        elif "networkprocessoravgidle" in full_name:
+                _set_statistic(timer, name, labels, value)
+        elif "networkprocessoravgidle" in full_name and _CONTROL_PLANE not in full_name:
             counters.network_idle = min(value, 1.0)
         elif name.endswith(("gccollectionsecondssum", "garbagecollectorcollectiontime")):
             collector = labels.get("gc") or labels.get("name", "")
@@ -110,8 +113,8 @@ def _find_timer(counters: RequestCounters, full_name: str, request: str | None) 
     return counters.fetch_throttle if request == "FetchConsumer" and phase is Phase.THROTTLE else None
 
 
-def _set_statistic(timer: Timer, name: str, quantile: str | None, value: float) -> None:
-    if quantile in ("0.5", "0.50") or name.endswith("50thpercentile"):
+def _set_statistic(timer: Timer, name: str, labels: Mapping[str, str], value: float) -> None:
+    if labels.get("quantile") in ("0.5", "0.50") or name.endswith("50thpercentile"):
         timer.median_ms = value
     elif name.endswith(("count", "total")):
         timer.count = value
@@ -119,6 +122,8 @@ def _set_statistic(timer: Timer, name: str, quantile: str | None, value: float) 
         timer.sum_ms = value
     elif name.endswith("mean"):
         timer.mean_ms = value
+    elif name.endswith("timems") and timer.count is None and _STATISTIC_LABELS.isdisjoint(labels):
+        timer.count = value if value.is_integer() else None  # Confluent's rules give the count no suffix.
 
 
 def _normalise(name: str) -> str:

@@ -158,13 +158,16 @@ def _gaps(latency: BrokerLatency) -> Iterator[tuple[str, str]]:
     if (activity := latency.activity) is None:
         yield "disk writes, replication, thread usage, GC and quotas", _metrics_gap(latency)
     elif causes := unchecked_causes(activity):
-        is_quiet = activity.produce_requests is not None and Cause.SLOW_LOCAL in causes
-        for unchecked, reason in _split_by_reason(causes, is_quiet=is_quiet):
+        for unchecked, reason in _split_by_reason(causes, activity):
             yield ", ".join(_CHECK_NAMES[cause] for cause in unchecked), reason
 
 
-def _split_by_reason(causes: Sequence[Cause], *, is_quiet: bool) -> Iterator[tuple[list[Cause], str]]:
-    need_traffic = [Cause.SLOW_LOCAL, Cause.WAITS_FOR_FOLLOWERS] if is_quiet else []
+def _split_by_reason(causes: Sequence[Cause], activity: Activity) -> Iterator[tuple[list[Cause], str]]:
+    need_traffic = [
+        cause
+        for cause, phase in ((Cause.SLOW_LOCAL, Phase.LOCAL), (Cause.WAITS_FOR_FOLLOWERS, Phase.REMOTE))
+        if cause in causes and activity.produce_requests is not None and phase not in activity.untimed_phases
+    ]
     if need_traffic:
         yield need_traffic, "too few timed Produce requests"
     if others := [cause for cause in causes if cause not in need_traffic]:

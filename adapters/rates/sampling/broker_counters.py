@@ -62,6 +62,8 @@ class MetricsEndpoint:
         check_url(url)
         self._address = parse_web_address(url, "metrics address: expected http://HOST:PORT/…")
         parts = urlsplit(url)
+        if parts.path.endswith("/jolokia"):  # Without the slash, Jolokia 2's JVM agent responds with 404.
+            parts = parts._replace(path=f"{parts.path}/")
         self._url = parts._replace(netloc=parts.netloc.rpartition("@")[2]).geturl()
         self._via = via
         self._in_flight: asyncio.Future[BrokerCounters | Exception] | None = None

@@ -117,7 +117,7 @@ def _explanation_lines(latencies: Sequence[BrokerLatency]) -> Iterator[str]:
         if each.causes or each.doubt or len(latencies) == 1:
             yield text.verdict_text(each)
             yield from (f"  {text.explain_cause(cause, each)}" for cause in each.causes)
-    if any(each.activity and each.activity.uses_medians for each in latencies):
+    if any(each.activity and each.activity.uses_medians and each.activity.produce_ms for each in latencies):
         yield text.MEDIANS_NOTE
     if gaps := text.not_checked(latencies):
         yield from ("Not checked:", *(f"  {gap}" for gap in gaps))

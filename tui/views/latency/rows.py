@@ -70,7 +70,7 @@ def detail_lines(latency: BrokerLatency) -> Iterator[Line]:
         if (load := text.describe_load(activity)) not in "".join(causes):
             yield (TextRun(load),)
         yield from _phase_lines(activity)
-        if activity.uses_medians:
+        if activity.uses_medians and activity.produce_ms:
             notes.append(text.MEDIANS_NOTE)
         if (wait_s := latency.metrics_wait_s or 0) >= _NOTABLE_WAIT_S:
             notes.append(f"{text.describe_wait(wait_s)}.")

@@ -36,8 +36,11 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(STRIMZI.encode() if self.path in ("/metrics", "/locked") else b"# nothing\n")
 
     def do_POST(self) -> None:
-        self.send_response(200)
+        self.send_response(404 if self.path == "/agent/jolokia" else 200)
         self.end_headers()
+        if self.path == "/agent/jolokia/":
+            self.wfile.write(b'[{"request": {"mbean": "name=BytesInPerSec"}, "value": 7}]')
+            return
         self.wfile.write(b'{"status": 403}')
 
     def log_message(self, format: str, *arguments: object) -> None:
@@ -108,3 +111,7 @@ async def test_a_silent_address_holds_nobody_and_is_not_asked_twice(place: str) 
 def test_addresses_that_cannot_be_asked(url: str) -> None:
     with pytest.raises(ConfigError, match="expected http"):
         MetricsEndpoint(url)
+
+
+async def test_a_jolokia_url_gets_its_final_slash(place: str) -> None:
+    assert (await MetricsEndpoint(f"{place}/agent/jolokia").fetch()).bytes_in == 7

@@ -1,0 +1,87 @@
+"""The metric names that widely used JMX exporter rules produce."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+
+from ktui.adapters.latency.activity import ActivityLog
+from ktui.adapters.latency.model import Activity, BrokerLatency
+from ktui.adapters.rates.metrics_text import parse_prometheus
+from ktui.adapters.rates.request_counters import Phase
+from ktui.tui.text.latency import not_checked
+
+POOL = "kafka_server_kafkarequesthandlerpool_"
+IDLE = f"{POOL}requesthandleravgidlepercent"
+BYTES = "kafka_server_brokertopicmetrics_bytesinpersec"
+TIMES = "kafka_network_requestmetrics_"
+
+
+def activity_of(scrape: Callable[[int], list[str]]) -> Activity:
+    """Return the activity between the scrapes at 100 and 110 seconds of uptime."""
+    log = ActivityLog()
+    for uptime_s in (100, 110):
+        log.add(parse_prometheus(scrape(uptime_s)), uptime_s, 10)
+    activity = log.current(110)
+    assert activity is not None
+    return activity
+
+
+@pytest.mark.parametrize("drift", [1e-5, -1e-5])
+@pytest.mark.parametrize("ratio_suffix", ["_total", "_oneminuterate", ""])
+def test_idle_time_is_recognized_by_its_value(ratio_suffix: str, drift: float) -> None:
+    activity = activity_of(lambda s: [f"{IDLE} {0.9e9 * s}", f"{IDLE}{ratio_suffix} {0.95 + s * drift}"])
+    assert activity.handler_idle == pytest.approx(0.9)
+
+
+@pytest.mark.parametrize("name", [f"{IDLE}_total 95.0", f"{IDLE} 95.0", f"{IDLE}_created 1.7e9"])
+def test_a_percentage_or_timestamp_is_not_an_idle_counter(name: str) -> None:
+    assert activity_of(lambda _: [name]).handler_idle is None
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_control_plane_threads_are_ignored(order: int) -> None:
+    activity = activity_of(
+        lambda s: [
+            f"{IDLE}_count {0.02e9 * s}",
+            f"{POOL}controlplanerequesthandleravgidlepercent_count {0.99e9 * s}",
+            'kafka_network_SocketServer_Value{name="NetworkProcessorAvgIdlePercent"} 0.1',
+            'kafka_network_SocketServer_Value{name="ControlPlaneNetworkProcessorAvgIdlePercent"} 1.0',
+        ][::order]
+    )
+    assert (activity.handler_idle, activity.network_idle) == pytest.approx((0.02, 0.1))
+
+
+def test_a_request_count_without_a_suffix_gives_medians() -> None:
+    activity = activity_of(
+        lambda s: [
+            f'{TIMES}totaltimems{{quantile="0.99",request="Produce"}} 80.0',
+            f'{TIMES}totaltimems{{request="Produce"}} {24 * s}.0',
+            f'{TIMES}totaltimems{{quantile="0.50",request="Produce"}} 26.5',
+        ]
+    )
+    assert (activity.produce_requests, activity.produce_ms) == (240, {Phase.TOTAL: 26.5})
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ([f'{BYTES}{{topic="a"}} 44640.0', f'{BYTES}{{topic="b"}} 0.0'], 44640),
+        ([f'{BYTES}{{topic="a"}} 446.4', f'{BYTES}{{topic="b"}} 0.0'], None),
+        ([f"{BYTES}_count 900.0", f"{BYTES} 0.0"], 900),
+    ],
+    ids=["counters", "rates", "explicit-counter"],
+)
+def test_bytes_without_a_suffix_count_only_as_whole_numbers(lines: list[str], expected: int | None) -> None:
+    assert parse_prometheus(lines).bytes_in == expected
+
+
+@pytest.mark.parametrize(("has_times", "reason"), [(False, "endpoint"), (True, "too few")])
+def test_unchecked_disk_writes_blame_the_endpoint_only_without_times(has_times: bool, reason: str) -> None:
+    suffixes = ("count", "sum") if has_times else ("count",)
+    lines = [
+        f'{TIMES}{p}timems_{each}{{request="Produce"}} 5' for p in ("total", "local") for each in suffixes
+    ]
+    gaps = not_checked([BrokerLatency(1, activity=activity_of(lambda _: lines))])
+    assert reason in next(gap for gap in gaps if "disk writes" in gap)
