@@ -10,6 +10,7 @@ from dataclasses import field
 from enum import Enum, StrEnum
 from typing import Final
 
+from ktui.adapters.cluster._reassigning import AddingReplicas
 from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.model import (
     Broker,
@@ -70,6 +71,8 @@ class TopicState:
     is_deleting: bool = False
     standing: HealthHint | None = field(default=None, compare=False)
     """The health hint, or None if neither hint applies or the source did not check."""
+    adding: AddingReplicas = ()
+    """The replicas that the `moving` partitions are adding."""
 
 
 @frozen
@@ -116,6 +119,7 @@ class MovingChanged:
 
     stamp: Stamp
     moving: Mapping[str, tuple[int, ...]]
+    adding: Mapping[str, AddingReplicas] = field(default_factory=dict)
 
 
 @frozen

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass, unhealthy_partitions
+from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass
 from ktui.adapters.cluster.reducer_checkpoint import UnhealthyPartition
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings, changed_topics
 from ktui.adapters.common.ui_priority import ScreenPriority
@@ -70,7 +70,7 @@ class _UnhealthyTopicHistory:
         """
         if settings.min_isr is None or self.topic.settings.min_isr is not None:
             return self.known
-        unhealthy = unhealthy_partitions(self.topic.table, settings.min_isr, settings.is_strict)
+        unhealthy = self.topic.with_settings(settings).troubles()
         return {
             index: (partition_class, self.known.get(index, _NOT_SEEN)[1])
             for index, partition_class in unhealthy

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from types import MappingProxyType
 from typing import Final, NamedTuple, TypeVar
 
+from ktui.adapters.cluster._reassigning import AddingReplicas
 from ktui.adapters.cluster.broker_shares import update_broker_shares
 from ktui.adapters.cluster.events import (
     HealthHint,
@@ -32,6 +34,7 @@ from ktui.aliases import method_aliases
 
 T = TypeVar("T")
 
+_NONE_ADDING: Final[Mapping[str, AddingReplicas]] = MappingProxyType({})
 _BATCH_PARTITIONS: Final = 5_000
 """The number of partitions compared in one batch, during which other threads have to wait."""
 
@@ -61,6 +64,7 @@ class SourceTopics:
         event: TopicsReplaced | PartitionsChanged,
         settings: Mapping[str, TopicSettings],
         moving: Mapping[str, tuple[int, ...]],
+        adding: Mapping[str, AddingReplicas] = _NONE_ADDING,
     ) -> list[TopicDiff]:
         """Apply a topic or partition event, and return the old and new version of each topic that changed."""
         if isinstance(event, PartitionsChanged):
@@ -83,7 +87,7 @@ class SourceTopics:
                 pair: TopicDiff | None = _diff_with_rows(current, state.table, step.rows)
             else:
                 self.tells_moving = self.tells_moving or state.moving is not None
-                pair = _merge_topic_state(current, state, settings, moving, may_lag=may_lag)
+                pair = _merge_topic_state(current, state, settings, moving, adding, may_lag=may_lag)
             if pair is not None:
                 pairs.append(pair)
                 locations.append(location)
@@ -135,7 +139,13 @@ class SourceTopics:
         reports_moving = self.tells_moving
         states = (
             TopicState(
-                t.name, t.id, t.is_internal, t.table, t.moving if reports_moving else None, t.is_deleting
+                t.name,
+                t.id,
+                t.is_internal,
+                t.table,
+                t.moving if reports_moving else None,
+                t.is_deleting,
+                adding=t.adding if reports_moving else (),
             )
             for t in self.topics
         )
@@ -145,14 +155,18 @@ class SourceTopics:
         """Apply new settings by topic name, and return the changes. Topics unknown to this source are skipped."""
         return self._update_attributes(settings, Topic.with_settings)
 
-    def set_moving(self, moving: Mapping[str, tuple[int, ...]]) -> list[TopicDiff]:
+    def set_moving(
+        self, moving: Mapping[str, tuple[int, ...]], adding: Mapping[str, AddingReplicas] = _NONE_ADDING
+    ) -> list[TopicDiff]:
         """Set the reassigning partitions of the given topics, and return the changes.
 
         This does nothing if the source reports reassignments itself.
         """
         if self.tells_moving:
             return []
-        return self._update_attributes(moving, _with_moving)
+        return self._update_attributes(
+            moving, lambda topic, indexes: _with_moving(topic, indexes, adding.get(topic.name, ()))
+        )
 
     def _update_attributes(
         self, values: Mapping[str, T], transform: Callable[[Topic, T], Topic]
@@ -215,9 +229,13 @@ class SourceTopics:
         )
 
 
-def _with_moving(topic: Topic, moving: tuple[int, ...]) -> Topic:
+def _with_moving(topic: Topic, moving: tuple[int, ...], adding: AddingReplicas) -> Topic:
     """Return the topic with the given reassigning partitions, or the same object if they are unchanged."""
-    return topic if topic.moving == moving else replace(topic, moving=moving)
+    return (
+        topic
+        if (topic.moving, topic.adding) == (moving, adding)
+        else replace(topic, moving=moving, adding=adding)
+    )
 
 
 def _merge_topic_state(
@@ -225,6 +243,7 @@ def _merge_topic_state(
     state: TopicState,
     settings: Mapping[str, TopicSettings],
     moving: Mapping[str, tuple[int, ...]],
+    adding: Mapping[str, AddingReplicas],
     *,
     may_lag: bool,
 ) -> TopicDiff | None:
@@ -233,14 +252,15 @@ def _merge_topic_state(
     if current is not None and may_lag and state.id is not None and current.id == state.id:
         table = without_older_epochs(current.table, table)
     reassigning = moving.get(state.name, ()) if state.moving is None else state.moving
+    added = adding.get(state.name, ()) if state.moving is None else state.adding
     topic_settings = settings.get(state.name, UNKNOWN_SETTINGS)
-    attributes = (state.id, state.is_internal, topic_settings, reassigning, state.is_deleting)
+    attributes = (state.id, state.is_internal, topic_settings, reassigning, state.is_deleting, added)
     if current is not None and attributes == (
-        current.id, current.is_internal, current.settings, current.moving, current.is_deleting,
+        current.id, current.is_internal, current.settings, current.moving, current.is_deleting, current.adding,
     ):  # fmt: skip
         return None if table == current.table else _diff_with_table(current, table)
     topic = Topic(
-        state.name, state.id, state.is_internal, table, topic_settings, reassigning, state.is_deleting
+        state.name, state.id, state.is_internal, table, topic_settings, reassigning, state.is_deleting, added
     )
     is_healthy = state.standing is HealthHint.WELL and table is state.table
     return TopicDiff(current, topic.mark_healthy() if is_healthy else topic)
@@ -258,6 +278,8 @@ def _diff_with_table(current: Topic, table: bytes) -> TopicDiff:
 
 def _diff_with_rows(current: Topic, table: bytes, rows: bytes) -> TopicDiff:
     """Return the change in which only these rows have new leaders or ISRs. Only they are reclassified."""
+    if current.moving:  # The class of a moving partition depends on more than its row.
+        return TopicDiff(current, current.with_table(table, None), rows)
     health = current.health
     if rows and not current.is_deleting:
         health = update_health(health, rows, current.settings.min_isr, current.settings.is_strict)

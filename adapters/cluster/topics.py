@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import cached_property
 from heapq import merge
 from itertools import accumulate, chain, compress
 from operator import attrgetter, is_not
 from typing import Final
 
+from ktui.adapters.cluster._reassigning import AddingReplicas, copying_partitions, table_to_classify
 from ktui.adapters.cluster.broker_shares import Shares, count_broker_shares
 from ktui.adapters.cluster.health import (
     ALL_HEALTHY,
@@ -27,7 +28,7 @@ from ktui.adapters.cluster.health import (
     unhealthy_partitions,
 )
 from ktui.adapters.cluster.partitions import Column, Partition, column, count_partitions
-from ktui.adapters.cluster.replica_sets import UNREPORTED_REPLICA_SET, lookup_replicas
+from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -65,7 +66,7 @@ class TopicSettings:
 UNKNOWN_SETTINGS: Final = TopicSettings()
 
 
-@method_aliases(known_well="mark_healthy")
+@method_aliases(known_well="mark_healthy", health_without_moves="health")
 @frozen(eq=False)
 class Topic:
     """An immutable topic with its partitions and settings. Snapshots share the same object until the topic changes."""
@@ -81,6 +82,8 @@ class Topic:
     """The indexes of the partitions that are being reassigned."""
     is_deleting: bool = False
     """Whether the topic is marked for deletion but still exists (ZooKeeper mode)."""
+    adding: AddingReplicas = ()
+    """The replicas that the `moving` partitions are adding. Older recordings lack them."""
     _health: PartitionHealth | None = field(init=False, default=None)
 
     @property
@@ -93,7 +96,8 @@ class Topic:
             # A topic being deleted loses its leaders on purpose. Kafka's own metrics exclude it too.
             health, settings = ALL_HEALTHY, self.settings
             if not self.is_deleting:
-                health = compute_health(self.table, settings.min_isr, len(self.moving), settings.is_strict)
+                table = table_to_classify(self)
+                health = compute_health(table, settings.min_isr, len(self.moving), settings.is_strict)
             object.__setattr__(self, "_health", health)
         return health
 
@@ -104,11 +108,14 @@ class Topic:
 
     def class_of(self, partition: Partition) -> PartitionClass:
         """Return the health class of one of this topic's partitions."""
+        if self.is_deleting or partition.index in copying_partitions(self):
+            return PartitionClass.OK
         return classify_partition(partition, self.settings.min_isr, self.settings.is_strict)
 
     def troubles(self) -> Iterator[tuple[int, PartitionClass]]:
         """Yield the index and class of each loaded partition that is not OK."""
-        return unhealthy_partitions(self.table, self.settings.min_isr, self.settings.is_strict)
+        table = b"" if self.is_deleting else table_to_classify(self)
+        return unhealthy_partitions(table, self.settings.min_isr, self.settings.is_strict)
 
     def mark_healthy(self) -> Topic:
         """Record that every partition is fully in sync and has its preferred leader, and return this topic."""
@@ -134,7 +141,7 @@ class Topic:
         may_matter = (
             settings.is_strict or previous.is_strict or (health is not None and health.under_replicated)
         )
-        if has_min_isr_changed and may_matter:
+        if has_min_isr_changed and (may_matter or self.moving):
             health = None
         return self._copy_with(self.table, settings, health)
 
@@ -148,6 +155,7 @@ class Topic:
         set_field(topic, "settings", settings)
         set_field(topic, "moving", self.moving)
         set_field(topic, "is_deleting", self.is_deleting)
+        set_field(topic, "adding", self.adding)
         set_field(topic, "_health", health)
         return topic
 
@@ -159,8 +167,8 @@ class Topic:
     def replication_factor(self) -> int | None:
         """Return the replica count of the first partition that is not being reassigned, or None if it is unknown.
 
-        A moving partition lists its old and new replicas together. If all are moving, one that is waiting for a
-        single replica shows the factor by its ISR.
+        A moving partition lists its old and new replicas together. If all are moving, the result is the original
+        factor. Without `adding`, a partition that is waiting for a single replica shows it by its ISR.
         """
         if not self.table:
             return None
@@ -168,40 +176,14 @@ class Topic:
         settled = set(range(len(replicas))).difference(self.moving) if self.moving else (0,)
         if settled:
             return len(lookup_replicas(replicas[min(settled)])) or None
+        if self.adding and self.adding[0][0] < len(replicas):
+            index, added = self.adding[0]
+            return len(set(lookup_replicas(replicas[index])).difference(added)) or None
         counts = (
             (len(lookup_replicas(listed)), len(lookup_replicas(isr)))
             for listed, isr in zip(replicas, column(self.table, Column.ISR), strict=True)
         )
         return min((in_sync for listed, in_sync in counts if listed - in_sync <= 1), default=0) or None
-
-    @property
-    def health_without_moves(self) -> PartitionHealth:
-        """Return the health counts, less the partitions that lack only the replicas which are being added."""
-        health = self.health
-        if not (self.moving and health.troubled):
-            return health
-        moving, factor = set(self.moving), self.replication_factor
-        isr, offline = column(self.table, Column.ISR), column(self.table, Column.OFFLINE)
-        copying = [
-            which
-            for index, which in self.troubles()
-            if index in moving
-            and which in (PartitionClass.AT_MIN_ISR, PartitionClass.UNDER_REPLICATED)
-            and (offline[index] == UNREPORTED_REPLICA_SET or not lookup_replicas(offline[index]))
-            # Without the factor, nothing shows that a partition at min ISR has all of its old replicas.
-            and (
-                len(lookup_replicas(isr[index])) >= factor
-                if factor
-                else which is PartitionClass.UNDER_REPLICATED
-            )
-        ]
-        return replace(
-            health,
-            at_min_isr=health.at_min_isr - copying.count(PartitionClass.AT_MIN_ISR),
-            under_replicated=health.under_replicated - len(copying),
-            unjudged=max(0, health.unjudged - len(copying)),
-            troubled=health.troubled - len(copying),
-        )
 
 
 def precompute_health(topics: Iterable[Topic]) -> None:

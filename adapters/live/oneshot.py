@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Iterable
-from contextlib import asynccontextmanager
+from collections.abc import AsyncIterator, Iterable, Mapping
+from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
@@ -41,6 +41,7 @@ if TYPE_CHECKING:
 GRACE_S: Final = 0.5
 """The extra time that lets a request hit its own timeout first, so that its error names the address and step."""
 CHECK_INTERVAL_S: Final = 0.05
+_MIN_ISR_TIMEOUT_S: Final = 3.0
 TOPICS: Final = "topics"
 """The `what` of the failure reported when the topics could not be read."""
 
@@ -132,24 +133,32 @@ class OpenCluster:
                 snapshot if snapshot.listener_fault else replace(snapshot, faults=(fault, *snapshot.faults))
             )
         refusing = await self._cluster.poll.kind.find_refusing_brokers()
+        # Without a quorum, the broker poller marks dead brokers too, and they are then no longer probed above.
+        refusing |= _missing_brokers(self.newest()) - _missing_brokers(snapshot)
         failed = {fault.broker for fault in snapshot.faults if fault.what == VERSIONS} - refusing
         suspects = [broker.id for broker in snapshot.brokers if broker.id in failed]
         silent = await self._cluster.poll.liveness.confirm(suspects) if suspects else {}
-        if not refusing and not silent:
-            return snapshot
-        brokers = (
-            replace(broker, state=BrokerState.MISSING)
-            if broker.id in refusing
-            else replace(broker, silent_since=silent.get(broker.id))
-            for broker in snapshot.brokers
-        )
-        topics, reported = (
-            ServedTopics().follow(snapshot.topics, refusing),
-            snapshot.reported_topics or snapshot.topics,
-        )
-        return without_down_controller(
-            replace(snapshot, brokers=tuple(brokers), topics=topics, reported_topics=reported)
-        )
+        corrected = _with_probe_results(snapshot, refusing, silent)
+        if corrected.topics.health.unjudged and await self._load_min_isr(corrected):
+            newest = self.newest()
+            topics = newest.reported_topics or newest.topics
+            served = ServedTopics().follow(topics, _missing_brokers(corrected))
+            return replace(corrected, topics=served, reported_topics=topics)
+        return corrected
+
+    async def _load_min_isr(self, snapshot: ClusterSnapshot) -> bool:
+        """Read min.insync.replicas for topics that Kafka still reports as in sync, although a broker is dead.
+
+        Return False without trying if the configs cannot be read.
+        """
+        settings = self._cluster.poll.settings
+        if settings.has_failed or (snapshot.is_metadata_frozen and snapshot.mode is not Mode.KRAFT):
+            return False
+        settings.on_names((), (), [topic.name for topic in snapshot.topics if topic.health.unjudged])
+        with suppress(TimeoutError):
+            async with network_timeout(min(_MIN_ISR_TIMEOUT_S, self.target.timeout_s), self.pool.network):
+                await settings.all_asked.wait()
+        return True
 
     async def load_topics(self, names: Iterable[str]) -> ClusterSnapshot:
         """Read those of the topics that the scope left out, and return the snapshot. Raises AdapterError."""
@@ -302,6 +311,29 @@ class OpenCluster:
             pending.append(first_round)
         await asyncio.wait(pending, timeout=CHECK_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED)
         pending[0].cancel()
+
+
+def _missing_brokers(snapshot: ClusterSnapshot) -> frozenset[int]:
+    return frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
+
+
+def _with_probe_results(
+    snapshot: ClusterSnapshot, refusing: frozenset[int], silent: Mapping[int, float]
+) -> ClusterSnapshot:
+    """Return the snapshot with the `refusing` brokers missing and out of all partitions, and the `silent` marked."""
+    if not refusing and not silent:
+        return snapshot
+    brokers = (
+        replace(broker, state=BrokerState.MISSING)
+        if broker.id in refusing
+        else replace(broker, silent_since=silent.get(broker.id))
+        for broker in snapshot.brokers
+    )
+    topics = ServedTopics().follow(snapshot.topics, refusing)
+    reported = snapshot.reported_topics or snapshot.topics
+    return without_down_controller(
+        replace(snapshot, brokers=tuple(brokers), topics=topics, reported_topics=reported)
+    )
 
 
 def require_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:

@@ -156,13 +156,15 @@ class PollSource:
         """Pass changed topic names to the settings poller, and poll the brokers at once if more topics are
         under-replicated.
 
-        Newly under-replicated topics usually mean that a broker is down.
+        Newly under-replicated topics usually mean that a broker is down, or that a reassignment has begun.
         """
         if not self.state.scope.has_health:
             return
         before, self._under_replicated = self._under_replicated, frozenset(short)
         if self._under_replicated - before:
             self.brokers.hurry()
+            if self.state.scope.follows_changes:
+                self.moving.hurry()
         self.settings.on_names(fresh, removed, short)
 
     def _topic_names(self) -> Collection[str]:

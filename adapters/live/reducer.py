@@ -81,7 +81,7 @@ class TimelineReducer(SnapshotReducer):
             return Stamp(source, snapshot.taken_at)
 
         yield from self._modes.to_events(snapshot)
-        yield MovingChanged(stamp(), self._moving)
+        yield MovingChanged(stamp(), self._moving, self._adding)
         yield SettingsChanged(stamp(), dict(self._settings))
         for source in SOURCE_PRIORITY:  # polled topics would be dropped if the metadata log came after them
             if source in self._sources.views:

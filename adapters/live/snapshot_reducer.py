@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, assert_never
 
+from ktui.adapters.cluster._reassigning import AddingReplicas
 from ktui.adapters.cluster.broker_registry import BrokerRegistry, merge_polled_brokers
 from ktui.adapters.cluster.cluster_mode import ClusterModeTracker
 from ktui.adapters.cluster.disk_sizes import SizeStore
@@ -87,6 +88,7 @@ class SnapshotReducer:
         self._is_strict = False
         """Whether any running broker rejects writes if there are fewer replicas than min.insync.replicas."""
         self._moving: Mapping[str, tuple[int, ...]] = {}
+        self._adding: Mapping[str, AddingReplicas] = {}
         self._controllers: dict[str, _ControllerReport] = {}
         self._last_controller: Controller | None = None
         """The last known controller, which is kept while there is none during an election."""
@@ -210,7 +212,7 @@ class SnapshotReducer:
         source = event.stamp.source
         view = self._sources.view(source)
         before = view.topics
-        diffs = view.take(event, self._settings, self._moving)
+        diffs = view.take(event, self._settings, self._moving, self._adding)
         is_complete = isinstance(event, TopicsReplaced) and event.is_complete
         unclean = event.unclean if isinstance(event, TopicsReplaced) else ()
         permission_changes = event.by_rights if isinstance(event, TopicsReplaced) else ()
@@ -235,14 +237,17 @@ class SnapshotReducer:
 
     def _apply_reassignments(self, event: MovingChanged) -> None:
         """Apply the list of running reassignments to every source's topics."""
-        moving = event.moving
+        moving, adding = event.moving, event.adding
         changed = {
-            name for name in moving.keys() | self._moving.keys() if moving.get(name) != self._moving.get(name)
+            name
+            for name in moving.keys() | self._moving.keys()
+            if (moving.get(name), adding.get(name)) != (self._moving.get(name), self._adding.get(name))
         }
-        self._moving = moving
+        self._moving, self._adding = moving, adding
         updates = {name: moving.get(name, ()) for name in changed}
         changes = {
-            source: (view.topics, view.set_moving(updates)) for source, view in self._sources.views.items()
+            source: (view.topics, view.set_moving(updates, adding))
+            for source, view in self._sources.views.items()
         }
         self._observer.topics(event.stamp, changes)
         self._observer.moves_listed(event.stamp)

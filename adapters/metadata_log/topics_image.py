@@ -19,7 +19,7 @@ from ktui.adapters.cluster.partitions import (
     count_partitions,
     differing_rows,
 )
-from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, UNREPORTED_REPLICA_SET, lookup_replicas
 from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.metadata_log.decoding.records import (
     ISR_UNCHANGED,
@@ -39,7 +39,7 @@ _INT: Final = array("i").itemsize
 _COLUMNS: Final = len(Column)
 _REPLICAS, _ISR, _VERSION = int(Column.REPLICAS), int(Column.ISR), int(Column.VERSION)
 
-_NO_REASSIGNMENTS: Final[Mapping[int, tuple[bool, bool]]] = {}
+_NO_REASSIGNMENTS: Final[Mapping[int, tuple[bool, tuple[int, ...] | None]]] = {}
 LeaderIsrChange: TypeAlias = tuple[int, int, tuple[int, int]]
 """A table's index, a partition index, and the (leader, ISR) pair as in `PartitionChangeRun`."""
 
@@ -166,8 +166,8 @@ class TopicsImage:
         self._builders: dict[bytes, PartitionTableBuilder] = {}
         self._bulk_updates: dict[bytes, UpdatedTable] = {}
         """The topics in which only leaders and ISRs changed. They have no table builder."""
-        self._reassignments: dict[bytes, dict[int, tuple[bool, bool]]] = {}
-        """The partitions that are being reassigned, as (is removing replicas, is adding replicas)."""
+        self._reassignments: dict[bytes, dict[int, tuple[bool, tuple[int, ...] | None]]] = {}
+        """The partitions that are being reassigned, as (is removing replicas, the replicas being added or None)."""
         self._recovering: set[tuple[bytes, int]] = set()
         self._created: dict[bytes, str] = {}
         self._removed: list[str] = []
@@ -209,7 +209,11 @@ class TopicsImage:
         if rows is not None:
             rows.put(partition)
             self._update_reassignment(
-                partition.topic, partition.partition, partition.removing, partition.adding
+                partition.topic,
+                partition.partition,
+                partition.removing,
+                partition.adding,
+                partition.adding_replicas,
             )
             self._update_recovery(partition.topic, partition.partition, partition.is_recovering)
 
@@ -236,7 +240,9 @@ class TopicsImage:
             self.strays += 1
             return
         if change.removing is not None or change.adding is not None:
-            self._update_reassignment(change.topic, change.partition, change.removing, change.adding)
+            self._update_reassignment(
+                change.topic, change.partition, change.removing, change.adding, change.adding_replicas
+            )
         if change.is_recovering is not None:
             self._update_recovery(change.topic, change.partition, change.is_recovering)
 
@@ -250,7 +256,10 @@ class TopicsImage:
         for number, (topic, table, rows) in enumerate(self._updated_tables()):
             previous, moving = by_id[topic], moves.get(topic)
             moved = tuple(sorted(moving)) if moving else ()
-            state = by_id[topic] = TopicState(previous.name, topic, previous.is_internal, table, moved)
+            adding = tuple((index, moving[index][1] or ()) for index in moved) if moving else ()
+            state = by_id[topic] = TopicState(
+                previous.name, topic, previous.is_internal, table, moved, adding=adding
+            )
             change.changed.append(state)
             change.steps.append(None if rows is None else TableDelta(previous.table, rows))
             if number % _CLOCK_CHECK_INTERVAL == 0 and pace.is_over():
@@ -306,15 +315,23 @@ class TopicsImage:
         return rows
 
     def _update_reassignment(
-        self, topic: bytes, index: int, removing: bool | None, adding: bool | None
+        self,
+        topic: bytes,
+        index: int,
+        removing: bool | None,
+        adding: bool | None,
+        added: int = EMPTY_REPLICA_SET,
     ) -> None:
         """Update whether a partition is removing or adding replicas. None leaves a flag unchanged."""
         reassignments = self._reassignments.get(topic, _NO_REASSIGNMENTS)
-        previous = reassignments.get(index, (False, False))
-        current = previous[0] if removing is None else removing, previous[1] if adding is None else adding
-        if any(current):
-            self._reassignments.setdefault(topic, {})[index] = current
-        elif any(previous):
+        is_removing, new_replicas = reassignments.get(index, (False, None))
+        if removing is not None:
+            is_removing = removing
+        if adding is not None:
+            new_replicas = lookup_replicas(added) if adding else None
+        if is_removing or new_replicas is not None:
+            self._reassignments.setdefault(topic, {})[index] = is_removing, new_replicas
+        elif index in reassignments:
             del self._reassignments[topic][index]
             if not self._reassignments[topic]:
                 del self._reassignments[topic]

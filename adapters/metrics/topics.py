@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.cluster._partition_states import State, partition_totals, under_replicated_flags
+from ktui.adapters.cluster.health import _effective_min_isr
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
@@ -31,7 +33,8 @@ PREFERRED: Final = MetricFamily(
     "kafka_topic_partition_leader_is_preferred", "1 if the leader is the preferred replica.", fold=min
 )
 UNDER_REPLICATED: Final = MetricFamily(
-    "kafka_topic_partition_under_replicated_partition", "1 if the partition is under-replicated."
+    "kafka_topic_partition_under_replicated_partition",
+    "1 if the partition is under-replicated. Replicas that a reassignment is adding do not count.",
 )
 OFFLINE: Final = MetricFamily("ktui_partition_offline", "1 if the partition has no leader.")
 UNDER_MIN: Final = MetricFamily(
@@ -39,6 +42,9 @@ UNDER_MIN: Final = MetricFamily(
 )
 AT_MIN: Final = MetricFamily(
     "kafka_cluster_partition_atminisr", "1 if the ISR size equals min.insync.replicas."
+)
+TOTALS: Final = MetricFamily(
+    "ktui_partitions", "Number of partitions in a state. Under-replicated includes the worse states."
 )
 LATEST: Final = MetricFamily("kafka_partition_latest_offset", END.help, names_cluster=True)
 EARLIEST: Final = MetricFamily("kafka_partition_earliest_offset", START.help, names_cluster=True)
@@ -63,6 +69,7 @@ def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRa
     """Write each topic's partition count, size, offsets and replication state, skipping topics that are being
     deleted.
     """
+    _write_totals(writer, snapshot)
     partition_labels: list[str] = []
     for topic in snapshot.topics:
         if topic.is_deleting:
@@ -82,6 +89,20 @@ def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRa
                 writer.add_partitions(family, topic_labels, partition_labels[:count], values)
 
 
+def _write_totals(writer: PageWriter, snapshot: ClusterSnapshot) -> None:
+    """Write the cluster's totals, as `ktui status` reports them. An unknown total has no sample."""
+    totals = partition_totals(snapshot)
+    for state, count in (
+        (State.OFFLINE, totals.offline),
+        (State.UNDER_MIN_ISR, totals.under_min_isr),
+        (State.STALLED, totals.stalled),
+        (State.AT_MIN_ISR, totals.at_min_isr),
+        (State.UNDER_REPLICATED, totals.under_replicated),
+        (State.REASSIGNING, totals.moving),
+    ):
+        writer.add(TOTALS, format_labels(state=state.value), count)
+
+
 def _partition_state_values(topic: Topic) -> dict[MetricFamily, list[int]]:
     """Return the per-partition values of a topic's leader, replica and ISR metrics, by family."""
     leaders = column(topic.table, Column.LEADER).tolist()
@@ -96,10 +117,10 @@ def _partition_state_values(topic: Topic) -> dict[MetricFamily, list[int]]:
         PREFERRED: [
             int(assigned[:1] == (leader,)) for leader, assigned in zip(leaders, replicas, strict=True)
         ],
-        UNDER_REPLICATED: [int(isr_size < count) for isr_size, count in zip(in_sync, counts, strict=True)],
+        UNDER_REPLICATED: under_replicated_flags(topic),
     }
     if (min_isr := topic.settings.min_isr) is not None:
-        needed = [min_isr if topic.settings.is_strict else min(min_isr, count) for count in counts]
+        needed = [_effective_min_isr(min_isr, count, topic.settings.is_strict) for count in counts]
         pairs = list(zip(in_sync, needed, strict=True))
         states[UNDER_MIN] = [int(isr_size < required) for isr_size, required in pairs]
         states[AT_MIN] = [int(isr_size == required) for isr_size, required in pairs]

@@ -77,8 +77,12 @@ class ReassignmentsPoller(Poller):
             self.state.is_moving = True  # Unknown, so no throttle may be reported as left over.
             raise
         partitions = {topic: tuple(sorted(by_index)) for topic, by_index in moving.items()}
+        adding = {
+            topic: tuple((index, moving[topic][index].adding) for index in indexes)
+            for topic, indexes in partitions.items()
+        }
         self.state.is_moving = bool(partitions)
-        self.state.emit(MovingChanged(self.state.stamp(), partitions))
+        self.state.emit(MovingChanged(self.state.stamp(), partitions, adding))
 
     async def _link_to_controller(self) -> Link:
         """Return a link on which the controller can be queried. Raises NoResponseError if there is no controller.

@@ -140,6 +140,8 @@ class ProblemImpact:
     """The number of partitions whose `acks=all` writes wait for a broker that no controller can take out of the ISR."""
     may_stall: int = 0
     """The number of partitions whose ISR contains a broker that is not responding."""
+    under_replicated: int = 0
+    """The number of under-replicated partitions, including those in a worse state. Older recordings lack it."""
 
     @property
     def partitions(self) -> int:

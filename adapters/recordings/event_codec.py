@@ -98,6 +98,7 @@ def encode_topics(topics: Sequence[TopicState], blobs: Blobs) -> Any:
         "moving": [
             [index, list(topic.moving)] for index, topic in enumerate(topics) if topic.moving is not None
         ],
+        "adding": [[index, topic.adding] for index, topic in enumerate(topics) if topic.adding],
         "counts": counts,
         "sets": sets,
         "columns": len(blobs) - 1,
@@ -112,6 +113,10 @@ def decode_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...
         raise ProtocolError("the topics do not match their partition tables")
     without_id, internal, deleting = (set(written[key]) for key in ("without_id", "internal", "deleting"))
     moving = {index: tuple(indexes) for index, indexes in written["moving"]}
+    adding = {
+        index: tuple((partition, tuple(brokers)) for partition, brokers in added)
+        for index, added in written.get("adding", ())
+    }
     return tuple(
         TopicState(
             name,
@@ -120,6 +125,7 @@ def decode_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...
             table,
             moving.get(index),
             index in deleting,
+            adding=adding.get(index, ()),
         )
         for index, (name, table) in enumerate(zip(names, tables, strict=True))
     )

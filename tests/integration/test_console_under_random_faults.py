@@ -57,7 +57,7 @@ SCREENS: Final[dict[str, tuple[str, str, Check]]] = {
     "Overview": ("1", "^[╭─]", checks.overview),
     "Brokers": ("2", "^Brokers", checks.brokers),
     "Partitions": ("4", "^Partitions", checks.partitions),
-    "Problems": ("5", "tab: by topic", checks.problems),
+    "Problems": ("5", r"\[all\b", checks.problems),
     "Events": ("7", "^Events", checks.events),
     "Quorum": ("9", "^(Quorum|Controller)", checks.quorum),
 }

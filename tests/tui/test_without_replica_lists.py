@@ -31,4 +31,4 @@ def test_replication_is_listed_as_unknown() -> None:
 
 def test_counts_that_need_replica_lists_are_unknown() -> None:
     unknown = {name for name, count in partition_counts(snapshot()).items() if count is None}
-    assert unknown == {"under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader"}
+    assert unknown == {"under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader", "stalled"}

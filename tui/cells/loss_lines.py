@@ -13,14 +13,30 @@ from ktui.widgets.text.fitting import cell_width, fit, text_width
 
 LOSSES: Final = {
     ImpactLevel.OFFLINE: ("offline", Tone.BAD, "cannot be read or written"),
-    ImpactLevel.NO_WRITES: ("under min ISR", Tone.BAD, "acks=all writes are rejected"),
-    ImpactLevel.WRITES_AT_RISK: ("at min ISR", Tone.WARN, "one more failure blocks acks=all writes"),
-    ImpactLevel.LAST_COPY: ("at min ISR, last replica", Tone.WARN, "offline after one more failure"),
     ImpactLevel.COPY_MISSING: ("under-replicated", Tone.NORMAL, "still above min ISR"),
+    ImpactLevel.NO_WRITES: ("  under min ISR", Tone.BAD, "acks=all writes are rejected"),
+    ImpactLevel.WRITES_AT_RISK: ("  at min ISR", Tone.WARN, "one more failure blocks acks=all writes"),
+    ImpactLevel.LAST_COPY: ("    last replica", Tone.WARN, "offline after one more failure"),
 }
-_LABEL_WIDTH: Final = 25
+"""The lines in order. A line's count includes those of the lines that are indented below it."""
+_LABEL_WIDTH: Final = 17
 _COUNT_WIDTH: Final = 7
 _MIN_WIDTH_FOR_MEANING: Final = 120
+
+
+def _loss_lines(damage: PartitionImpact, width: int) -> Iterator[tuple[ImpactLevel, Line]]:
+    """Yield the line of each impact level that has partitions."""
+    for level in LOSSES:
+        if _total(damage, level):
+            yield level, loss_line(damage, level, width)
+
+
+def _total(damage: PartitionImpact, level: ImpactLevel) -> int:
+    """Return the count that Kafka's term for a level stands for, which includes its worse subsets."""
+    if level is ImpactLevel.COPY_MISSING:
+        return max(damage.under_replicated, damage.count(level))
+    last_replicas = damage.count(ImpactLevel.LAST_COPY) if level is ImpactLevel.WRITES_AT_RISK else 0
+    return damage.count(level) + last_replicas
 
 
 def loss_line(damage: PartitionImpact, loss: ImpactLevel, width: int) -> Line:
@@ -29,10 +45,18 @@ def loss_line(damage: PartitionImpact, loss: ImpactLevel, width: int) -> Line:
     For example: `at min ISR   9   orders ×6   payments ×3   one more failure blocks acks=all writes`.
     """
     label, tone, meaning = LOSSES[loss]
-    start = (
+    count = _total(damage, loss)
+    if not damage.under_replicated:  # A replication factor below min ISR rejects writes with a full ISR.
+        label = label.strip()
+    start: Line = (
         TextRun(fit(label, _LABEL_WIDTH), tone),
-        TextRun(f"{damage.count(loss):>{_COUNT_WIDTH},}   ", Tone.TITLE),
+        TextRun(f"{count:>{_COUNT_WIDTH},}   ", Tone.TITLE),
     )
+    if loss is ImpactLevel.COPY_MISSING and count > damage.count(loss):
+        # The worse states name their own topics.
+        return (*start, TextRun(f"of {counted(damage.total, 'partition')}", Tone.MUTED))
+    if loss not in damage.of:
+        return start
     available = (
         width - cell_width(start) - (text_width(meaning) + 3 if width >= _MIN_WIDTH_FOR_MEANING else 0)
     )

@@ -15,8 +15,8 @@ from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
+from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.formats import UNKNOWN, ids
-from ktui.tui.text.labels import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_LABELS
 from ktui.tui.text.node_states import stall_label
 from ktui.widgets.text.cells import Cell, TextRun, Tone
 
@@ -174,15 +174,8 @@ def min_isr_cell(topic: Topic) -> TextRun:
 
 
 def health_cell(topic: Topic, partition: Partition) -> TextRun:
-    """Format a partition's health class as a cell, or show that it is being deleted, loaded or reassigned."""
-    if topic.is_deleting:
-        return TextRun("being deleted", Tone.WARN)
-    if not partition.is_loaded:
-        return TextRun(NOT_LOADED_LABEL, Tone.MUTED)
-    partition_class = topic.class_of(partition)
-    if partition_class is PartitionClass.OK and partition.index in topic.moving:
-        return TextRun("reassigning", Tone.MUTED)
-    return TextRun(PARTITION_CLASS_LABELS[partition_class], CLASS_TONE[partition_class])
+    """Format a partition's state as a cell, without regard to stalls."""
+    return partition_state_text(topic, partition, None)
 
 
 def describe_cause(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:

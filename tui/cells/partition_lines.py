@@ -9,8 +9,8 @@ from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact, isr_cell, leader_cell, replicas_cell
+from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.formats import number
-from ktui.tui.text.labels import CLASS_TONE, partition_class_text
 from ktui.tui.text.names import short_name
 from ktui.widgets.text.cells import Cell, Line, TextRun, Tone, as_line
 from ktui.widgets.text.fitting import fit_line
@@ -101,15 +101,18 @@ def _partition_line(
 ) -> Line:
     """Format one partition's name, leader, replicas, ISR, state and impact as a line."""
     partition, partition_class = partition_at(topic.table, index), _partition_class(topic, index)
+    state = partition_state_text(topic, partition, states.stalls)
     cells = (
         TextRun(label),
         leader_cell(partition),
         replicas_cell(partition, states),
         isr_cell(partition),
-        states.stall(topic.name, index) or partition_class_text(partition_class),
+        state,
     )
-    tone = Tone.NORMAL if width >= WIDE else CLASS_TONE[partition_class]
+    tone = Tone.NORMAL if width >= WIDE else state.tone
     fallback = "in sync" if partition.replicas else "replicas unknown"
+    if topic.is_deleting or index in topic.moving:
+        fallback = state.text
     return (
         *_lay_out_row(cells, width),
         TextRun(impact or describe_impact(partition, partition_class, states, topic.name) or fallback, tone),

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Final
+from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.health import ALL_HEALTHY, CLASSES_WORST_FIRST, PartitionClass
-from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.cluster.problems._impact import ImpactField, impact_field, lacks_replica
+from ktui.adapters.cluster.problems.replica_deficits import ReplicaDeficit, partition_deficits
+from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.frozen import frozen
-from ktui.tui.lists.partition_filters import ReplicaSetMatcher
-from ktui.tui.lists.partition_health import HEALTHY_RANK, severity_ranks
 from ktui.tui.lists.slices import Steps
 
 TOPICS_AT_ONCE: Final = 50
@@ -46,6 +44,11 @@ class PartitionImpact:
     """The affected topics for each impact level, sorted by descending partition count."""
 
     of: Mapping[ImpactLevel, Sequence[AffectedTopic]] = field(default_factory=dict)
+    """Each partition counts only at its worst level."""
+    under_replicated: int = 0
+    """The number of partitions that lack an in-sync replica, at any level."""
+    total: int = 0
+    """The number of partitions in the cluster."""
 
     def count(self, loss: ImpactLevel) -> int:
         """Return the total number of partitions at an impact level."""
@@ -53,61 +56,61 @@ class PartitionImpact:
 
 
 NO_IMPACT: Final = PartitionImpact()
-_LOSSES: Final = {
-    PartitionClass.OFFLINE: ImpactLevel.OFFLINE,
-    PartitionClass.UNDER_MIN_ISR: ImpactLevel.NO_WRITES,
-    PartitionClass.AT_MIN_ISR: ImpactLevel.WRITES_AT_RISK,
-    PartitionClass.UNDER_REPLICATED: ImpactLevel.COPY_MISSING,
+_LEVELS: Final[Mapping[ImpactField, ImpactLevel]] = {
+    "offline": ImpactLevel.OFFLINE,
+    "refuse_writes": ImpactLevel.NO_WRITES,
+    "one_from_refusing": ImpactLevel.WRITES_AT_RISK,
+    "one_from_offline": ImpactLevel.LAST_COPY,
+    "lack_a_copy": ImpactLevel.COPY_MISSING,
 }
 
 
+class _TopicImpact(NamedTuple):
+    """One topic's share of a `PartitionImpact`."""
+
+    levels: Mapping[ImpactLevel, AffectedTopic]
+    under_replicated: int
+
+
 class ImpactScanner:
-    """A scanner that groups unhealthy partitions by impact level, and caches the results for unchanged topics."""
+    """A scanner that finds the topics behind the counts of a problem's impact, and caches them while unchanged."""
 
     def __init__(self, broker: int | None = None) -> None:
-        """Set up the scanner. If `broker` is given, count only the partitions with a replica on that broker."""
-        self._cache: dict[Topic, Mapping[ImpactLevel, AffectedTopic]] = {}
-        self._broker_matcher = None if broker is None else ReplicaSetMatcher(broker)
+        """Set up the scanner. If `broker` is given, count only the partitions that lack that broker's replica."""
+        self._cache: dict[Topic, _TopicImpact] = {}
+        self._broker = broker
 
     def find(self, topics: TopicMap) -> Steps[PartitionImpact]:
         """Scan the topics incrementally and return the affected topics for each impact level."""
         cached, self._cache = self._cache, {}
         found: dict[ImpactLevel, list[AffectedTopic]] = {}
+        under_replicated = 0
         for chunk in topics.chunks:
             unhealthy = (
-                [topic for topic in chunk.topics if _is_unhealthy(topic)] if _is_unhealthy(chunk) else []
+                [topic for topic in chunk.topics if topic.health.troubled] if chunk.health.troubled else []
             )
             for number, topic in enumerate(unhealthy, 1):
-                losses = cached.get(topic)
-                self._cache[topic] = losses = self._classify_topic(topic) if losses is None else losses
-                for loss, affected in losses.items():
-                    found.setdefault(loss, []).append(affected)
+                impact = self._cache[topic] = cached.get(topic) or self._scan_topic(topic)
+                under_replicated += impact.under_replicated
+                for level, affected in impact.levels.items():
+                    found.setdefault(level, []).append(affected)
                 if number % TOPICS_AT_ONCE == 0:
                     yield
             yield
         for affected_topics in found.values():
             affected_topics.sort(key=lambda affected: (-affected.count, affected.topic.name))
-        return PartitionImpact(found) if found else NO_IMPACT
+        return PartitionImpact(found, under_replicated, topics.partition_count) if found else NO_IMPACT
 
-    def _classify_topic(self, topic: Topic) -> Mapping[ImpactLevel, AffectedTopic]:
+    def _scan_topic(self, topic: Topic) -> _TopicImpact:
         """Count one topic's unhealthy partitions by impact level."""
-        partition_ranks = severity_ranks(topic)
-        if self._broker_matcher is not None:
-            holds, sets = self._broker_matcher.holds, column(topic.table, Column.REPLICAS)
-            partition_ranks = [
-                rank if holds(number) else HEALTHY_RANK
-                for rank, number in zip(partition_ranks, sets, strict=True)
-            ]
-        losses = {}
-        for rank, count in Counter(rank for rank in partition_ranks if rank < HEALTHY_RANK).items():
-            loss = _LOSSES[CLASSES_WORST_FIRST[rank]]
-            if loss is ImpactLevel.WRITES_AT_RISK and topic.settings.min_isr == 1:
-                loss = ImpactLevel.LAST_COPY
-            losses[loss] = AffectedTopic(topic, count, partition_ranks.index(rank))
-        return losses
-
-
-def _is_unhealthy(topic_or_chunk: Topic | TopicChunk) -> bool:
-    """Return whether a topic or chunk has a partition that is not OK."""
-    health = topic_or_chunk.health
-    return health is not ALL_HEALTHY and health.worst is not PartitionClass.OK
+        by_deficit: dict[ReplicaDeficit, list[int]] = defaultdict(list)
+        for index, deficit in partition_deficits(topic):
+            by_deficit[deficit].append(index)
+        by_level: dict[ImpactLevel, list[int]] = defaultdict(list)
+        under_replicated = 0
+        for deficit, indexes in by_deficit.items():
+            if self._broker is None or self._broker in deficit.out:
+                by_level[_LEVELS[impact_field(deficit)]] += indexes
+                under_replicated += len(indexes) * lacks_replica(deficit)
+        levels = {level: AffectedTopic(topic, len(found), min(found)) for level, found in by_level.items()}
+        return _TopicImpact(levels, under_replicated)

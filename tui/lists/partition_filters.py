@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import StrEnum
+from functools import partial
 
+from ktui.adapters.cluster._partition_states import problem_partitions
 from ktui.adapters.cluster.health import ALL_HEALTHY
 from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicChunk
 from ktui.tui.lists.partition_health import unhealthy_partition_indexes
@@ -48,16 +51,11 @@ def broker_partition_selector(broker: int, ask: BrokerPartitionFilter) -> Partit
     return PartitionSelector(pick, may_hold)
 
 
-def unhealthy_partition_selector() -> PartitionSelector:
-    """Create a selector for the partitions that are not OK. It skips healthy topics."""
-
-    def pick(topic: Topic) -> Iterable[int]:
-        """Return the indexes of the topic's unhealthy partitions."""
-        if topic.health is ALL_HEALTHY:
-            return ()
-        return unhealthy_partition_indexes(topic)
-
-    return PartitionSelector(pick, lambda chunk: chunk.health is not ALL_HEALTHY)
+def unhealthy_partition_selector(stalls: Stalls | None = None) -> PartitionSelector:
+    """Create a selector for the partitions that are not OK or are stalled. It skips healthy topics."""
+    return PartitionSelector(
+        partial(problem_partitions, stalls=stalls), lambda chunk: bool(stalls or chunk.health.troubled)
+    )
 
 
 def unhealthy_on_broker_selector(broker: int) -> PartitionSelector:

@@ -7,8 +7,9 @@ from functools import lru_cache
 from itertools import repeat
 from typing import Final
 
-from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, classify_partition
-from ktui.adapters.cluster.partitions import NOT_LOADED, Column, Partition, column
+from ktui.adapters.cluster._reassigning import table_to_classify
+from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, classify_by_numbers
+from ktui.adapters.cluster.partitions import NOT_LOADED, Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
 
@@ -26,8 +27,7 @@ def _severity_rank(leader: int, replicas: int, isr: int, min_isr: int | None, is
     """
     if leader == NOT_LOADED:
         return NOT_LOADED_RANK
-    partition = Partition(0, leader, 0, lookup_replicas(replicas), lookup_replicas(isr), (), -1)
-    return CLASSES_WORST_FIRST.index(classify_partition(partition, min_isr, is_strict))
+    return CLASSES_WORST_FIRST.index(classify_by_numbers(leader, replicas, isr, min_isr, is_strict))
 
 
 @lru_cache(maxsize=65536)
@@ -40,7 +40,9 @@ def severity_ranks(topic: Topic) -> list[int]:
     """Return each partition's index in `CLASSES_WORST_FIRST`, where 0 is the worst, or `NOT_LOADED_RANK` if it is
     not loaded.
     """
-    table = topic.table
+    if topic.is_deleting:
+        return [HEALTHY_RANK] * topic.partition_count
+    table = table_to_classify(topic)
     leaders = (leader if leader < 0 else 0 for leader in column(table, Column.LEADER))
     sets = column(table, Column.REPLICAS), column(table, Column.ISR)
     settings = topic.settings

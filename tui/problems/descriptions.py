@@ -19,6 +19,7 @@ from ktui.adapters.problems.model import (
     SuggestedAction,
 )
 from ktui.frozen import frozen
+from ktui.tui.problems._partition_counts import impact_counts
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
@@ -261,18 +262,13 @@ def _describe_quorum_tolerance(more: int) -> str:
 
 def _partition_phrases(effect: ProblemImpact) -> Iterator[str]:
     """Yield the partition count for each unhealthy state. Only the first phrase includes the noun "partition"."""
-    counts = (
-        (effect.offline, "offline"),
-        (effect.refuse_writes, "under min ISR"),
-        (effect.one_from_refusing, "at min ISR"),
-        (effect.one_from_offline, "at min ISR with one replica left"),
-        (effect.lack_a_copy, "under-replicated"),
-    )
-    is_first = True
-    for count, state in counts:
-        if count:
-            yield f"{counted(count, 'partition') if is_first else number(count)} {state}"
-            is_first = False
+    for position, (count, state) in enumerate(impact_counts(effect)):
+        phrase = f"{number(count) if position else counted(count, 'partition')} {state}"
+        if state == "at min ISR" and (last := effect.one_from_offline):
+            phrase += (
+                " with one replica left" if last == count else f" ({number(last)} with one replica left)"
+            )
+        yield phrase
 
 
 def next_step(problem: Problem) -> NextStep:

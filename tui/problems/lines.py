@@ -9,6 +9,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.formats import plural
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
+from ktui.tui.problems._partition_counts import impact_counts
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
@@ -48,19 +49,11 @@ def short_effect(effect: ProblemImpact, width: int | None = None) -> str:
     if not effect.partitions:
         return describe_effect(effect)
     topic = None if effect.topic is None else safe(effect.topic)
-    at_risk = effect.one_from_refusing + effect.one_from_offline
-    counts = (
-        (effect.offline, "offline"),
-        (effect.refuse_writes, "under min ISR"),
-        (at_risk, "at min ISR"),
-        (effect.lack_a_copy, "under-replicated"),
-    )
     parts: list[str] = []
-    for count, state in counts:
-        if count:
-            quantity = counted(count, "partition") if state == "offline" else number(count)
-            by_name = topic is not None and not parts
-            parts.append(f"{topic if by_name else quantity} {state}")
+    for count, state in impact_counts(effect):
+        quantity = counted(count, "partition") if state == "offline" else number(count)
+        by_name = topic is not None and not parts
+        parts.append(f"{topic if by_name else quantity} {state}")
     text = ", ".join(parts)
     while width is not None and len(parts) > 1 and text_width(text) > width:
         parts.pop()

@@ -43,11 +43,8 @@ def health_verdict(
         return HealthIndicator(f"STALE {age(silence_s)}", Tone.BAD)
     if worst is not None:
         more = len(problems.counted_problems) - 1
-        offline = snapshot.topics.health.offline
-        if worst.about.broker is not None and 0 < worst.effect.offline < offline:
-            # The headline does not name the broker, so its count reads as the cluster's.
-            worst = replace(worst, effect=replace(worst.effect, offline=offline, topic=None))
-        text = headline(worst, times, now, title_width) + (f" (+{number(more)} more)" if more else "")
+        text = headline(_with_cluster_counts(worst, snapshot), times, now, title_width)
+        text += f" (+{number(more)} more)" if more else ""
         return HealthIndicator(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
     if not snapshot.is_loaded:
         return HealthIndicator("loading topics…", Tone.MUTED, NOT_YET)
@@ -58,6 +55,23 @@ def health_verdict(
             f"OK so far (unknown: {format_unknown_areas(problems)}){suffix}", Tone.NORMAL, NOT_YET
         )
     return HealthIndicator(f"OK{suffix}", Tone.GOOD, OK_SYMBOL)
+
+
+def _with_cluster_counts(problem: Problem, snapshot: ClusterSnapshot) -> Problem:
+    """Return a broker's problem with the whole cluster's count of blocked partitions.
+
+    Its headline does not name the broker, so the count reads as the cluster's.
+    """
+    effect, health = problem.effect, snapshot.topics.health
+    if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
+        return problem
+    is_whole = effect.offline >= health.offline and (
+        effect.offline or effect.refuse_writes >= health.under_min_isr
+    )
+    if is_whole:
+        return problem
+    whole = replace(effect, offline=health.offline, refuse_writes=health.under_min_isr, topic=None)
+    return replace(problem, effect=whole)
 
 
 def headline(problem: Problem, times: TimeFormatter, now: float, most: int = MAX_TITLE_WIDTH) -> str:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.cluster._partition_states import State, summarize_health
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.health import PartitionClass, PartitionHealth
 from ktui.adapters.cluster.model import BrokerState, Mode
+from ktui.tui.text._partition_states import STATE_TEXTS, summary_text
 from ktui.widgets.text.cells import TextRun, Tone
 
 MODE_LABELS: Final = {
@@ -16,21 +18,8 @@ MODE_LABELS: Final = {
     Mode.UNKNOWN: "mode unknown",
 }
 
-PARTITION_CLASS_LABELS: Final = {
-    PartitionClass.OFFLINE: "offline",
-    PartitionClass.UNDER_MIN_ISR: "under min ISR",
-    PartitionClass.AT_MIN_ISR: "at min ISR",
-    PartitionClass.UNDER_REPLICATED: "under-replicated",
-    PartitionClass.OK: "ok",
-}
-
-CLASS_TONE: Final = {
-    PartitionClass.OFFLINE: Tone.BAD,
-    PartitionClass.UNDER_MIN_ISR: Tone.BAD,
-    PartitionClass.AT_MIN_ISR: Tone.WARN,
-    PartitionClass.UNDER_REPLICATED: Tone.WARN,
-    PartitionClass.OK: Tone.MUTED,
-}
+PARTITION_CLASS_LABELS: Final = {which: STATE_TEXTS[State(which.value)].text for which in PartitionClass}
+CLASS_TONE: Final = {which: STATE_TEXTS[State(which.value)].tone for which in PartitionClass}
 
 STATE_TONE: Final = {
     BrokerState.UP: Tone.MUTED,
@@ -54,7 +43,6 @@ BROKER_STATE_SYMBOLS: Final = {
 }
 
 CONTROLLER_SYMBOL: Final = "◆"
-NOT_LOADED_LABEL: Final = "not loaded"
 
 
 def partition_class_text(which: PartitionClass) -> TextRun:
@@ -68,16 +56,8 @@ def topic_health_text(health: PartitionHealth) -> TextRun:
     If no partition is unhealthy, the text reports unloaded partitions, unknown ISRs or reassignments, or else
     `ok`.
     """
-    worst = health.worst
-    if worst is not PartitionClass.OK:
-        return TextRun(f"{health.of_class(worst):,} {PARTITION_CLASS_LABELS[worst]}", CLASS_TONE[worst])
-    if health.not_loaded:
-        return TextRun(f"{health.not_loaded:,} {NOT_LOADED_LABEL}", Tone.MUTED)
-    if health.without_replicas:
-        return TextRun("ISR unknown", Tone.MUTED)
-    if health.moving:
-        return TextRun(f"{health.moving:,} reassigning", Tone.MUTED)
-    return TextRun("ok", Tone.MUTED)
+    summary = summarize_health(health)
+    return STATE_TEXTS[State.OK] if summary is None else summary_text(summary)
 
 
 ABSENT: Final = "<null>"

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.cluster._partition_states import stalled_state, summarize_topic
 from ktui.adapters.cluster.problems.node_states import NodeCondition, NodeHealth
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
+from ktui.tui.text._partition_states import STATE_TEXTS, summary_text
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.labels import CONTROLLER_SYMBOL
 from ktui.widgets.text.cells import TextRun, Tone
@@ -48,13 +50,11 @@ def node_label(health: NodeHealth, now: float | None = None) -> TextRun:
 
 
 def stall_label(stalls: Stalls) -> TextRun:
-    """Return the health of a stalled partition. With a controller, only the broker's silence is certain."""
-    return TextRun("writes stalled", Tone.BAD) if stalls.is_lasting else TextRun("not responding", Tone.WARN)
+    """Return the health of a stalled partition."""
+    return STATE_TEXTS[stalled_state(stalls)]
 
 
 def topic_stall_label(stalls: Stalls | None, topic: Topic) -> TextRun | None:
     """Return a topic's health if stalled partitions are its worst, and otherwise None."""
-    if stalls is None or topic.is_deleting or topic.health.offline or topic.health.under_min_isr:
-        return None
-    count, label = stalls.count_in(topic.name), stall_label(stalls)
-    return TextRun(f"{count:,} {label.text.removeprefix('writes ')}", label.tone) if count else None
+    summary = summarize_topic(topic, stalls)
+    return summary_text(summary) if stalls and summary.state is stalled_state(stalls) else None

@@ -114,6 +114,9 @@ class View(Vertical):
         self.update_view()
         self.focus_content()
 
+    def _start_over(self) -> None:
+        """Reset whatever could mislead a user who opens the screen by its own key, instead of going back to it."""
+
     def hide(self) -> None:
         self.is_shown = False
         self.display = False

@@ -19,6 +19,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     ReadFailure,
 )
+from ktui.adapters.cluster.problems._impact import impact_field, lacks_replica
 from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, has_running_controller
 from ktui.adapters.cluster.problems.replica_deficits import (
     DeficitCounts,
@@ -278,22 +279,12 @@ def summarize_deficits(lacks: DeficitCounts) -> ProblemImpact:
     """
     counts: Counter[str] = Counter()
     for deficit, count in lacks.items():
-        counts[_effect_field(deficit)] += count
+        counts[impact_field(deficit)] += count
     return ProblemImpact(
         offline=counts["offline"],
         refuse_writes=counts["refuse_writes"],
         one_from_refusing=counts["one_from_refusing"],
         one_from_offline=counts["one_from_offline"],
         lack_a_copy=counts["lack_a_copy"],
+        under_replicated=sum(count for deficit, count in lacks.items() if lacks_replica(deficit)),
     )
-
-
-def _effect_field(deficit: ReplicaDeficit) -> str:
-    """Return the name of the `ProblemImpact` field that counts partitions with this deficit."""
-    if deficit.which is PartitionClass.OFFLINE:
-        return "offline"
-    if deficit.which is PartitionClass.UNDER_MIN_ISR:
-        return "refuse_writes"
-    if deficit.in_sync == 1:
-        return "one_from_offline"
-    return "one_from_refusing" if deficit.which is PartitionClass.AT_MIN_ISR else "lack_a_copy"

@@ -12,6 +12,7 @@ from itertools import islice
 from typing import Final, NamedTuple, TypeAlias
 from weakref import WeakKeyDictionary
 
+from ktui.adapters.cluster._reassigning import table_to_classify
 from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.health import (
     PartitionClass,
@@ -42,7 +43,7 @@ class ReplicaDeficit(NamedTuple):
 DeficitCounts: TypeAlias = Mapping[ReplicaDeficit, int]
 
 UNWRITABLE_CLASSES: Final = frozenset({PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR})
-"""The classes in which some producers cannot write. They count even during a reassignment."""
+"""The classes in which some producers cannot write."""
 
 _MAX_CACHE_ENTRIES: Final = 65_536
 _MAX_ELR_LOOKUPS: Final = 2_000
@@ -102,13 +103,17 @@ def count_chunk_deficits(chunk: TopicChunk) -> DeficitCounts:
 def partition_deficits(topic: Topic) -> Iterator[tuple[int, ReplicaDeficit]]:
     """Yield the index and replica deficit of each unhealthy partition of a topic.
 
-    A partition that is being reassigned is skipped unless it rejects writes.
+    A replica that a reassignment is adding is not out of sync, unless writes are rejected without it.
     """
-    settings, moving = topic.settings, frozenset(topic.moving)
-    cache = _deficit_cache(settings.min_isr, settings.is_strict)
-    for index, key in enumerate(_health_keys([topic.table])):
-        deficit = cache[key]
-        if deficit is not None and (index not in moving or deficit.which in UNWRITABLE_CLASSES):
+    if topic.is_deleting:
+        return
+    cache, adding = _deficit_cache(topic.settings.min_isr, topic.settings.is_strict), dict(topic.adding)
+    for index, deficit in enumerate(map(cache.__getitem__, _health_keys([table_to_classify(topic)]))):
+        if deficit is None:
+            continue
+        if index in adding and deficit.which not in UNWRITABLE_CLASSES:
+            yield index, deficit._replace(out=tuple(out for out in deficit.out if out not in adding[index]))
+        else:
             yield index, deficit
 
 

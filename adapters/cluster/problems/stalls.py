@@ -57,10 +57,21 @@ class Stalls:
     def includes(self, name: str, index: int) -> bool:
         """Return whether a partition is stalled."""
         topic = self.reported.get(name)
-        if topic is None or index >= topic.partition_count:
+        if topic is None or topic.is_deleting or index >= topic.partition_count:
             return False
         row = tuple(column(topic.table, which)[index] for which in _COLUMNS)
         return _is_stalled(self.blockers, _min_isr_of(topic), row)
+
+    def _indexes_in(self, name: str) -> list[int]:
+        """Return the indexes of a topic's stalled partitions."""
+        topic = self.reported.get(name)
+        if topic is None or topic.is_deleting:
+            return []
+        rows, min_isr = (
+            zip(*(column(topic.table, which) for which in _COLUMNS), strict=True),
+            _min_isr_of(topic),
+        )
+        return [index for index, row in enumerate(rows) if _is_stalled(self.blockers, min_isr, row)]
 
     def count_in(self, name: str) -> int:
         """Return the number of stalled partitions of a topic."""
@@ -97,7 +108,8 @@ def _count(blockers: _Blockers, topics: Sequence[Topic]) -> int:
     """Count the stalled partitions, classifying only the distinct rows whose ISR may contain a blocker."""
     tables = defaultdict(list)
     for topic in topics:
-        tables[_min_isr_of(topic)].append(topic.table)
+        if not topic.is_deleting:
+            tables[_min_isr_of(topic)].append(topic.table)
     total = 0
     for min_isr, group in tables.items():
         columns = [joined_columns(group, which) for which in _COLUMNS]

@@ -21,6 +21,7 @@ _UUID: Final = 16
 _INT: Final = 4
 _RECOVERING: Final = 1
 _STATE_UNCHANGED: Final = -1
+_ADDING_TAG: Final = 4
 _NO_TAG: Final = -1
 MAX_PARTITION_VERSION: Final = 2
 MAX_CHANGE_VERSION: Final = 2
@@ -79,7 +80,7 @@ def read_partition(data: bytes, position: int, end: int, version: int) -> Partit
     _check_index(index)
     return PartitionSet(
         topic, index, leader, leader_epoch, epoch, replica_set_number(replicas or b""), replica_set_number(isr or b""),
-        bool(removing), bool(adding), is_recovering,
+        bool(removing), bool(adding), is_recovering, replica_set_number(adding or b""),
     )  # fmt: skip
 
 
@@ -88,7 +89,19 @@ def read_partition_change(data: bytes, position: int, end: int) -> PartitionChan
     index, topic = _HEAD.unpack_from(data, position)
     fields = read_change_fields(data, position + _HEAD.size, end)
     _check_index(index)
-    return PartitionChanged(topic, index, *fields)
+    change = PartitionChanged(topic, index, *fields)
+    if change.adding:
+        return change._replace(adding_replicas=_read_adding_replicas(data, position + _HEAD.size, end))
+    return change
+
+
+def _read_adding_replicas(data: bytes, position: int, end: int) -> int:
+    """Return the number of the replica set that a PartitionChange record adds. Few records add any."""
+    _, position = uvarint(data, position)
+    tag, value = _NO_TAG, b""
+    while tag != _ADDING_TAG:
+        tag, value, position = _read_tagged_field(data, position, end, tag)
+    return replica_set_number(_read_id_array(value, 0)[0] or b"")
 
 
 def read_change_fields(data: bytes, position: int, end: int) -> ChangeFields:
@@ -109,7 +122,7 @@ def read_change_fields(data: bytes, position: int, end: int) -> ChangeFields:
             replicas = _decode_replica_set(value)
         elif tag == 3:
             removing = _has_ids(value)
-        elif tag == 4:
+        elif tag == _ADDING_TAG:
             adding = _has_ids(value)
         elif tag == 5:
             (state,) = struct.unpack(">b", value)

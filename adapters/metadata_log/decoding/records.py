@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from enum import IntEnum
 from typing import Final, NamedTuple
 
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET
 from ktui.frozen import frozen
 
 
@@ -133,6 +134,7 @@ class PartitionSet(NamedTuple):
     adding: bool
     is_recovering: bool
     """Whether the leader was elected uncleanly and has not recovered."""
+    adding_replicas: int = EMPTY_REPLICA_SET
 
 
 class PartitionRun(NamedTuple):
@@ -171,6 +173,8 @@ class PartitionChanged(NamedTuple):
     """Whether replicas are being removed now."""
     adding: bool | None
     is_recovering: bool | None
+    adding_replicas: int = EMPTY_REPLICA_SET
+    """The replicas that are being added, if `adding` is true."""
 
 
 @frozen

@@ -11,7 +11,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, intern_replicas
+from ktui.adapters.cluster._reassigning import AddingReplicas
+from ktui.adapters.cluster.replica_sets import EMPTY_REPLICA_SET, intern_replicas, lookup_replicas
 from ktui.adapters.zookeeper.connection.wire import ZNode
 from ktui.adapters.zookeeper.decode import TOPICS, UnreadableNodeError, parse_json_object, parse_topic_id
 from ktui.adapters.zookeeper.interned import Interned
@@ -32,6 +33,7 @@ class TopicNode:
     replicas: array[int]
     """The ID in `replica_sets` of each partition's replicas, by partition index."""
     moving: tuple[int, ...]
+    adding: AddingReplicas = ()
 
 
 def parse_topic_node(name: str, data: bytes) -> TopicNode:
@@ -49,7 +51,10 @@ def parse_topic_node(name: str, data: bytes) -> TopicNode:
             for text in _non_empty_keys(changes)
         }
         return TopicNode(
-            parse_topic_id(document.get("topic_id")), _replica_column(assignment), tuple(sorted(moving))
+            parse_topic_id(document.get("topic_id")),
+            _replica_column(assignment),
+            tuple(sorted(moving)),
+            _adding_replicas(document.get("adding_replicas"), moving) if moving else (),
         )
     except InvalidNodeValueError as error:
         raise UnreadableNodeError(f"{path} has {error}") from None
@@ -77,6 +82,14 @@ def _partition_positions(partitions: tuple[str, ...]) -> Sequence[int | None]:
     """
     positions = {_indexes[text]: position for position, text in enumerate(partitions)}
     return [positions.get(index) for index in range(max(positions, default=-1) + 1)]
+
+
+def _adding_replicas(changes: object, moving: Iterable[int]) -> AddingReplicas:
+    """Return the brokers that each moving partition is adding, given the znode's `adding_replicas`."""
+    added = changes if isinstance(changes, dict) else {}
+    return tuple(
+        (index, lookup_replicas(parse_replica_set(added.get(str(index)) or []))) for index in sorted(moving)
+    )
 
 
 def _non_empty_keys(changes: object) -> Iterable[str]:

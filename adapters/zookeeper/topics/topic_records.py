@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
+from ktui.adapters.cluster._reassigning import AddingReplicas
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import count_partitions
 from ktui.adapters.zookeeper.decode import TOPICS
@@ -39,6 +40,7 @@ class KnownTopic:
     """The highest mzxid among the topic's znodes that were read."""
     written_at: float | None = None
     """The time of the write that `newest` identifies."""
+    adding: AddingReplicas = ()
 
     @property
     def partitions(self) -> int:
@@ -53,7 +55,13 @@ class KnownTopic:
     def state(self) -> TopicState:
         """Return the topic as an immutable `TopicState`."""
         return TopicState(
-            self.name, self.id, self.name in INTERNAL_TOPICS, self.table, self.moving, self.is_deleting
+            self.name,
+            self.id,
+            self.name in INTERNAL_TOPICS,
+            self.table,
+            self.moving,
+            self.is_deleting,
+            adding=self.adding,
         )
 
 

@@ -236,7 +236,7 @@ class TopicStore:
         """Apply one topic's znode and partition states. Return whether the topic changed or has not been
         reported yet.
         """
-        before = (record.id, record.table, record.moving)
+        before = (record.id, record.table, record.moving, record.adding)
         partitions, incarnation = record.partitions, record.version[0]
         if node is not None and not self._apply_topic_node(record, node):
             outcome.vanished += [record.name] if node.error == NO_NODE else []
@@ -248,7 +248,7 @@ class TopicStore:
             outcome.missing[record.name] = set(range(record.partitions)).difference(rows)
         if self._apply_states(record, rows, states):
             outcome.unsettled.add(record.name)
-        if record.is_told and (record.id, record.table, record.moving) == before:
+        if record.is_told and (record.id, record.table, record.moving, record.adding) == before:
             return False
         record.is_told = True
         return True
@@ -272,7 +272,8 @@ class TopicStore:
         is_new = node.czxid != record.version[0]
         record.newest = -1 if is_new else record.newest
         _record_write(record, node.mzxid, node.mtime)
-        record.version, record.id, record.moving = version, decoded.id, decoded.moving
+        record.version, record.id = version, decoded.id
+        record.moving, record.adding = decoded.moving, decoded.adding
         record.table = _with_assignment(b"" if is_new else record.table, decoded)
         return True
 

@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.cluster.events import MovingChanged, TopicsReplaced, TopicState
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+from ktui.adapters.recordings.event_codec import decode_topics, encode_topics
+from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.tui.cli.topics.json import topic_document
 from ktui.tui.text.labels import topic_health_text
+from tests.adapters.cluster.clusters import stamp
 from tests.tui.builders import kraft, partition, topic
 
 
@@ -24,7 +30,7 @@ from tests.tui.builders import kraft, partition, topic
 def test_only_a_missing_old_replica_is_a_fault(isr: tuple[int, ...], min_isr: int, label: str) -> None:
     rows = [partition(0, (1, 3, 2), isr=isr), partition(1, (1, 2))]
     moving = topic("clicks", rows, moving=(0,), settings=TopicSettings(min_isr))
-    assert (moving.replication_factor, topic_health_text(moving.health_without_moves).text) == (2, label)
+    assert (moving.replication_factor, topic_health_text(moving.health).text) == (2, label)
 
 
 @pytest.mark.parametrize(("isr", "factor"), [((1, 2), 2), ((1,), None)])
@@ -41,9 +47,41 @@ def test_an_unknown_factor_hides_no_fault(
 ) -> None:
     row = replace(partition(0, (1, 4, 5, 2, 3), isr=isr), offline=offline)
     moving = topic("clicks", [row], moving=(0,), settings=TopicSettings(1))
-    assert topic_health_text(moving.health_without_moves).text == label
+    assert topic_health_text(moving.health).text == label
 
 
 def test_json_has_a_factor_while_every_partition_moves() -> None:
     growing = topic("clicks", [partition(0, (1, 2, 3), isr=(1,))], moving=(0,))
     assert topic_document(kraft([growing]), growing)["replication_factor"] == 3
+
+
+@pytest.mark.parametrize(
+    ("isr", "under_replicated"), [((1, 2), 0), ((1, 2, 3), 0), ((1, 3), 0), ((1,), 1), ((3,), 1)]
+)
+def test_the_isr_is_compared_with_the_original_factor(isr: tuple[int, ...], under_replicated: int) -> None:
+    growing = topic("clicks", [partition(0, (3, 4, 1, 2), isr=isr)], moving=(0,), settings=TopicSettings(1))
+    growing = replace(growing, adding=((0, (3, 4)),))
+    assert (growing.replication_factor, growing.health.under_replicated) == (2, under_replicated)
+
+
+def test_health_follows_isr_changes_and_the_end_of_a_reassignment() -> None:
+    def under_replicated_with(isr: tuple[int, ...]) -> int:
+        table = topic("clicks", [partition(0, (1, 3, 2), isr=isr)]).table
+        event = TopicsReplaced(stamp(), [TopicState("clicks", None, False, table)], is_complete=True)
+        return reducer.apply([event]).topics.health.under_replicated
+
+    reducer = SnapshotReducer()
+    reducer.apply([MovingChanged(stamp(), {"clicks": (0,)}, {"clicks": ((0, (3,)),)})])
+    assert [under_replicated_with(isr) for isr in ((1, 2), (1,), (1, 2))] == [0, 1, 0]
+    assert reducer.apply([MovingChanged(stamp(), {})]).topics.health.under_replicated == 1
+
+
+def test_recordings_keep_the_replicas_being_added() -> None:
+    state = TopicState("clicks", None, False, topic("clicks", 1).table, (0,), adding=((0, (3,)),))
+    blobs: list[bytes] = []
+    written = json.loads(json.dumps(encode_topics([state], blobs)))
+    assert decode_topics(written, blobs) == (state,)
+    del written["adding"]
+    assert decode_topics(written, blobs) == (replace(state, adding=()),)
+    event = MovingChanged(stamp(), {"clicks": (0,)}, {"clicks": state.adding})
+    assert from_plain(json.loads(json.dumps(to_plain(event))), MovingChanged) == event

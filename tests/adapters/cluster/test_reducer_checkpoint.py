@@ -6,7 +6,8 @@ from ktui.adapters.live.reducer import TimelineReducer
 from tests.adapters.cluster.histories import history, picture
 
 REMEMBERED = {
-    "snapshot", "_sources", "_settings", "_moving", "_controllers", "_last_controller", "_is_strict", "_modes",
+    "snapshot", "_sources", "_settings", "_moving", "_adding",
+    "_controllers", "_last_controller", "_is_strict", "_modes",
     "_brokers", "_sizes", "_problems", "_candidates",
 }  # fmt: skip
 BEGUN_AGAIN = {"timeline", "_observer"}

@@ -135,6 +135,8 @@ def test_moving_and_unclean() -> None:
     log.append(topic(), partition(0), partition(1))
     event = only(log.append(change(1, adding=[4], replicas=[1, 2, 3, 4])), TopicsReplaced)
     assert (event.topics[0].moving, event.unclean) == ((1,), [])
+    assert event.topics[0].adding == ((1, (4,)),)
+    assert only(log.append(change(1, leader=2)), TopicsReplaced).topics[0].adding == ((1, (4,)),)
     event = only(log.append(change(1, adding=[], removing=[], leader=3, recovery=1)), TopicsReplaced)
     assert (event.topics[0].moving, event.unclean) == ((), [("orders", 1)])
     assert only(log.append(change(1, recovery=0)), TopicsReplaced).unclean == []

@@ -40,7 +40,7 @@ async def test_a_dead_broker_is_one_row_and_its_partitions_stand_behind_tab() ->
         ]
         assert "Next: start broker 2, then press E to elect 12 preferred leaders" in ui.text
         await ui.press("tab")
-        assert ui.lines[2].startswith("Problems  30 partitions in 5 topics, worst first")
+        assert ui.lines[2].startswith("30 partitions in 5 topics, worst first")
         assert "─ orders  6 of 6 partitions ─" in ui.text
         await ui.press("tab")
         assert ui.line_with("PROBLEM").split()[:3] == ["PROBLEM", "TOPIC", "PART"]
@@ -141,7 +141,7 @@ async def test_a_filter_and_the_topic_behind_a_row() -> None:
         await ui.press("5", "tab", "slash")
         await ui.type("pay")
         await ui.press("enter")
-        assert ui.lines[2].startswith("Problems  1 topic, worst first")
+        assert ui.lines[2].startswith("1 topic, worst first")
         await ui.press("enter")
         assert ui.lines[2].startswith("payments")
 

@@ -7,11 +7,13 @@ from datetime import UTC, datetime
 from itertools import chain, islice
 from typing import Any
 
+from ktui.adapters.cluster._partition_states import partition_state, partition_totals
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
-from ktui.adapters.cluster.model import REASSIGNMENTS, Broker, ClusterSnapshot, QuorumReplica, ReadFailure
+from ktui.adapters.cluster.model import Broker, ClusterSnapshot, QuorumReplica, ReadFailure
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.times import MAX_TIMESTAMP_S
 from ktui.tui.text.unsupported import unsupported_data
@@ -25,6 +27,7 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
     return {
         "taken_at": iso_timestamp(snapshot.taken_at),
         "complete": not snapshot.is_partial and snapshot.listener_fault is None,
+        "metadata_frozen": snapshot.is_metadata_frozen,
         "cluster_id": snapshot.cluster_id,
         "mode": str(snapshot.mode),
         "metadata_version": snapshot.metadata_version,
@@ -34,7 +37,7 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
         **_migration_fields(snapshot),
         "brokers": [_broker_document(broker, snapshot) for broker in snapshot.brokers],
         "counts": partition_counts(snapshot),
-        "problems": [_partition_document(snapshot, *problem) for problem in problems],
+        "problems": _partition_documents(snapshot, problems),
         "problems_total": count_unhealthy_partitions(snapshot) if snapshot.knows_topics else None,
         "faults": [*_controller_faults(snapshot), *map(_fault_document, snapshot.faults)],
         "unsupported": unsupported_data(snapshot),
@@ -74,23 +77,7 @@ def iso_timestamp(instant: float | None) -> str | None:
 
 def partition_counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
     """Return the counts of topics and partitions. A count that could not be determined is None, never 0."""
-    health = snapshot.topics.health
-    knows_topics = snapshot.knows_topics
-    knows_states = knows_topics and not health.not_loaded
-    knows_isr = knows_states and snapshot.knows_replicas
-    knows_min_isr = knows_isr and snapshot.knows_min_isr_counts
-    are_listed = all(fault.what != REASSIGNMENTS for fault in snapshot.faults)
-    candidates = {
-        "topics": (len(snapshot.topics), knows_topics),
-        "partitions": (snapshot.topics.partition_count, knows_topics),
-        "offline": (health.offline, knows_states or health.offline > 0),
-        "under_min_isr": (health.under_min_isr, knows_min_isr),
-        "at_min_isr": (health.at_min_isr, knows_min_isr),
-        "under_replicated": (health.under_replicated, knows_isr or health.under_replicated > 0),
-        "not_preferred_leader": (health.not_preferred_leader, knows_isr),
-        "moving": (health.moving, (knows_topics and are_listed) or health.moving > 0),
-    }
-    return {name: count if is_known else None for name, (count, is_known) in candidates.items()}
+    return partition_totals(snapshot)._asdict()
 
 
 ClassifiedPartition = tuple[Topic, Partition, PartitionClass]
@@ -121,14 +108,25 @@ def _partitions_in_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> I
                         yield topic, partition_at(topic.table, index), partition_class
 
 
+def _partition_documents(snapshot: ClusterSnapshot, problems: Iterable[ClassifiedPartition]) -> list[Json]:
+    """Return the JSON representations of unhealthy partitions."""
+    stalls = Stalls.from_snapshot(snapshot)
+    return [_partition_document(snapshot, stalls, *problem) for problem in problems]
+
+
 def _partition_document(
-    snapshot: ClusterSnapshot, topic: Topic, partition: Partition, partition_class: PartitionClass
+    snapshot: ClusterSnapshot,
+    stalls: Stalls | None,
+    topic: Topic,
+    partition: Partition,
+    partition_class: PartitionClass,
 ) -> Json:
     """Return the JSON representation of an unhealthy partition."""
     return {
         "topic": topic.name,
         "partition": partition.index,
         "class": str(partition_class),
+        "state": str(partition_state(topic, partition, stalls)),
         "leader": partition.leader if partition.leader >= 0 else None,
         "replicas": list(partition.replicas),
         "isr": list(partition.isr),

@@ -11,6 +11,7 @@ from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cli.cluster.status_check import unreachable_listeners
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.text_table import table_lines
+from ktui.tui.problems._severity_words import SEVERITY_WORDS
 from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.problems.document import problem_document
 from ktui.tui.problems.recovery import describe_recovery
@@ -50,7 +51,7 @@ def problem_list_lines(
         yield f"  {title}"
         is_coloured = supports_colour()
         for problem, row in zip(shown, rows, strict=True):
-            severity = str(problem.severity)
+            severity = SEVERITY_WORDS[problem.severity]
             yield (
                 "  "
                 f"{colourise(severity, SEVERITY_TONE[problem.severity], is_coloured=is_coloured)}{row[len(severity) :]}"
@@ -85,7 +86,7 @@ def _problem_row(problem: Problem, now: float) -> tuple[str, ...]:
     if problem.next is SuggestedAction.CHECK_LISTENERS:  # The headline has the reason.
         reason = "clients on this machine cannot produce or consume"
     return (
-        str(problem.severity),
+        SEVERITY_WORDS[problem.severity],
         f"{'' if problem.explained_by is None else '  '}{problem_title(problem)}",
         problem_duration(problem, now),
         f"{impact} ({reason})" if impact and reason else impact or reason,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
+from ktui.adapters.cluster._partition_states import State, lasting_stalls, partition_state
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
 from ktui.adapters.cluster.model import (
@@ -18,6 +19,7 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, brokers_in
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.common.formats import counted
 from ktui.tui.cli.cluster.status_json import (
     ClassifiedPartition,
@@ -151,11 +153,12 @@ def _partition_count_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
     topics = snapshot.topics
     noun = "topic" if len(topics) == 1 else "topics"
     yield f"Partitions  {topics.partition_count} in {len(topics)} {noun}"
+    counts = partition_counts(snapshot)
     yield (
         "  offline {offline}  under min ISR {under_min_isr}  at min ISR {at_min_isr}"
         "  under-replicated {under_replicated}  non-preferred leader {not_preferred_leader}"
-        "  reassigning {moving}"
-    ).format_map({name: _format_count(count) for name, count in partition_counts(snapshot).items()})
+        "  reassigning {moving}" + ("  stalled {stalled}" if counts["stalled"] else "")
+    ).format_map({name: _format_count(count) for name, count in counts.items()})
 
 
 def _unhealthy_partition_lines(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:
@@ -167,10 +170,11 @@ def _unhealthy_partition_lines(snapshot: ClusterSnapshot, limit: int | None) -> 
     yield ""
     heading = f"Problems    {counted(total, 'partition')}"
     yield heading + (f", showing the worst {len(shown):,}" if len(shown) < total else "")
-    yield from (_format_partition(problem) for problem in shown)
+    stalls = lasting_stalls(snapshot)
+    yield from (_format_partition(problem, stalls) for problem in shown)
 
 
-def _format_partition(problem: ClassifiedPartition) -> str:
+def _format_partition(problem: ClassifiedPartition, stalls: Stalls | None) -> str:
     """Format an unhealthy partition with its leader, replicas, ISR and min ISR."""
     topic, partition, partition_class = problem
     leader = partition.leader if partition.leader >= 0 else "none"
@@ -178,6 +182,7 @@ def _format_partition(problem: ClassifiedPartition) -> str:
     return (
         f"  {partition_class:<16}  {safe(topic.name)}-{partition.index}  leader {leader}"
         f"  replicas {_format_ids(partition.replicas)}  ISR {_format_ids(partition.isr) or 'empty'}  min ISR {minimum}"
+        f"{'  writes stalled' if partition_state(topic, partition, stalls) is State.STALLED else ''}"
     )
 
 

@@ -34,7 +34,7 @@ def topic() -> None:
     "--under-replicated-partitions",
     "under_replicated",
     is_flag=True,
-    help="List under-replicated partitions (ISR < replicas).",
+    help="List under-replicated partitions (ISR < replication factor).",
 )
 @click.option(
     "--unavailable-partitions", "unavailable", is_flag=True, help="List offline partitions (no leader)."

@@ -6,8 +6,10 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.cluster._partition_states import partition_state, summarize_topic
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.polling.topic_details import TopicDetails
@@ -21,10 +23,12 @@ Rates = Mapping[str, MeasuredRate]
 
 
 def list_document(snapshot: ClusterSnapshot, topics: Iterable[Topic], rates: Rates | None = None) -> Json:
-    """Return the JSON document of `ktui topic list`, with the keys `complete`, `topics` and `faults`."""
+    """Return the JSON document of `ktui topic list`."""
+    stalls = Stalls.from_snapshot(snapshot)
     return {
         "complete": not snapshot.is_partial,
-        "topics": [topic_document(snapshot, topic, rates) for topic in topics],
+        "metadata_frozen": snapshot.is_metadata_frozen,
+        "topics": [_topic_document(snapshot, topic, rates, stalls) for topic in topics],
         "faults": fault_documents(snapshot.faults),
     }
 
@@ -35,19 +39,29 @@ def describe_document(snapshot: ClusterSnapshot, described: Iterable[tuple[Topic
     It has the same form as the list, but adds configs and lists the partitions instead of counting them.
     """
     topics, faults = [], list(snapshot.faults)
+    stalls = Stalls.from_snapshot(snapshot)
     for topic, details in described:
         document = topic_document(snapshot, topic)
-        document["partitions"] = [partition_document(row, details) for row in partitions(topic.table)]
+        document["partitions"] = [
+            {**partition_document(row, details), "state": str(partition_state(topic, row, stalls))}
+            for row in partitions(topic.table)
+        ]
         document["configs"] = (
             None if details.configs is None else [config_document(value) for value in details.configs]
         )
         topics.append(document)
         faults += details.faults
-    return {"complete": not snapshot.is_partial, "topics": topics, "faults": fault_documents(faults)}
+    return {**list_document(snapshot, ()), "topics": topics, "faults": fault_documents(faults)}
 
 
 def topic_document(snapshot: ClusterSnapshot, topic: Topic, rates: Rates | None = None) -> Json:
     """Return a topic's summary as a JSON object. Its `rates` is null unless rates were requested."""
+    return _topic_document(snapshot, topic, rates, Stalls.from_snapshot(snapshot))
+
+
+def _topic_document(
+    snapshot: ClusterSnapshot, topic: Topic, rates: Rates | None, stalls: Stalls | None
+) -> Json:
     return {
         "name": topic.name,
         "id": topic_id_text(topic.id),
@@ -56,6 +70,7 @@ def topic_document(snapshot: ClusterSnapshot, topic: Topic, rates: Rates | None 
         "replication_factor": _replication_factor(topic),
         "min_isr": topic.settings.min_isr,
         "health": None if topic.health.not_loaded else str(topic.health.worst),
+        "state": str(summarize_topic(topic, stalls).state),
         "size_bytes": snapshot.sizes.by_topic.get(topic.name),
         "rates": None if rates is None else rate_document(rates.get(topic.name)),
     }

@@ -9,8 +9,10 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster._partition_states import is_under_replicated
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.model import VERSIONS, ClusterSnapshot, ReadFailure
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
@@ -19,7 +21,7 @@ from ktui.adapters.live.oneshot import OpenCluster, open_cluster, require_topics
 from ktui.adapters.polling.scope import WHOLE_CLUSTER, Scope
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_details_of_topics
 from ktui.frozen import frozen
-from ktui.tui.cli.cluster.status_json import ClassifiedPartition, status_document, unhealthy_partitions
+from ktui.tui.cli.cluster.status_json import ClassifiedPartition, _partition_documents, unhealthy_partitions
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error
@@ -67,7 +69,7 @@ class TopicListOptions:
         if self.exclude_internal and topic.belongs_to_kafka:
             return False
         return (
-            (self.under_replicated and len(row.isr) < len(row.replicas))
+            (self.under_replicated and is_under_replicated(topic, row))
             or (self.unavailable and partition_class is PartitionClass.OFFLINE)
             or (self.under_min_isr and partition_class is PartitionClass.UNDER_MIN_ISR)
             or (self.at_min_isr and partition_class is PartitionClass.AT_MIN_ISR)
@@ -84,7 +86,7 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
         counts_hidden=lists_topics,
         scope=WHOLE_CLUSTER,
     ) as cluster:
-        snapshot = require_topics(await cluster.snapshot())
+        snapshot = await _read_snapshot(cluster)
         rates = None
         if question.rates_s is not None:
             from ktui.adapters.rates.sampling.measure import measure_rates
@@ -106,8 +108,28 @@ async def list_topics(target: ConnectionConfig, question: TopicListOptions) -> i
         print_csv(columns, list_document(snapshot, topics, rates)["topics"])
     else:
         print_lines(list_lines(snapshot, topics, rates, is_coloured=supports_colour()))
-    print_read_failures(snapshot.faults)
+    _print_caveats(snapshot, snapshot.faults)
     return ExitCode.DONE
+
+
+async def _read_snapshot(cluster: OpenCluster) -> ClusterSnapshot:
+    """Read the topics with the same evidence as `ktui status`. If all brokers respond, no further check is needed."""
+    snapshot = require_topics(await cluster.snapshot())
+    is_suspect = snapshot.is_metadata_frozen or any(fault.what == VERSIONS for fault in snapshot.faults)
+    return await cluster.with_reachability(snapshot) if is_suspect else snapshot
+
+
+def _print_caveats(snapshot: ClusterSnapshot, faults: Iterable[ReadFailure]) -> None:
+    """Print the read failures to standard error, and say so if Kafka cannot update its leaders and ISRs."""
+    print_read_failures(faults)
+    if snapshot.is_metadata_frozen:
+        cause = (
+            "there is no active controller" if snapshot.has_no_controller else "ZooKeeper is not responding"
+        )
+        print_error(
+            f"the metadata is frozen because {cause}. The states shown also reflect which brokers respond. "
+            "Run `ktui status` for details."
+        )
 
 
 def _merge_failures(first: Iterable[ReadFailure], second: Iterable[ReadFailure]) -> tuple[ReadFailure, ...]:
@@ -120,17 +142,17 @@ def _print_partitions(snapshot: ClusterSnapshot, options: TopicListOptions) -> N
     problems = [problem for problem in unhealthy_partitions(snapshot) if options.wants(problem)]
     if not options.as_json and not options.as_csv:
         if problems:
-            print_lines(problem_lines(problems, is_coloured=supports_colour()))
-        print_read_failures(snapshot.faults)
+            print_lines(
+                problem_lines(problems, Stalls.from_snapshot(snapshot), is_coloured=supports_colour())
+            )
+        _print_caveats(snapshot, snapshot.faults)
         return
-    wanted = {(topic.name, row.index) for topic, row, _ in problems}
-    names = {name for name, _ in wanted}
+    names = {topic.name for topic, _, _ in problems}
     document = list_document(snapshot, (topic for topic in snapshot.topics if topic.name in names))
-    all_problems = status_document(snapshot, limit=None)["problems"]
-    document["problems"] = [entry for entry in all_problems if (entry["topic"], entry["partition"]) in wanted]
+    document["problems"] = _partition_documents(snapshot, problems)
     if options.as_csv:
         print_csv(_CSV_PARTITION_COLUMNS, document["problems"])
-        print_read_failures(snapshot.faults)
+        _print_caveats(snapshot, snapshot.faults)
     else:
         print_json(document)
 
@@ -141,7 +163,7 @@ async def describe_topics(
     """Print the details of the named topics, report any that do not exist, and return the exit code."""
     scope = Scope(frozenset(names))
     async with open_cluster(target, with_log_dirs=True, with_settings=True, scope=scope) as cluster:
-        snapshot = require_topics(await cluster.snapshot())
+        snapshot = await _read_snapshot(cluster)
         unique_names = list(dict.fromkeys(names))
         topics = [found for name in unique_names if (found := snapshot.topics.get(name)) is not None]
         details = await fetch_details_of_topics(cluster.pool, topics, timeout_s=target.timeout_s)
@@ -200,4 +222,4 @@ def _print_descriptions(
             command = join_ktui_args(("dlq", "causes", Positional(topic.name)))
             print_lines((f"  contains {description} (see {safe(command)})",))
         faults += details.faults
-    print_read_failures(faults)
+    _print_caveats(snapshot, faults)

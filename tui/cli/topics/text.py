@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.rates.keys import BytesRate, MeasuredRate
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition
 from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text._partition_states import partition_state_text, topic_state_text
 from ktui.tui.text.formats import UNKNOWN, counted, number, rate, size, size_with_unit, topic_id
-from ktui.tui.text.labels import CLASS_TONE, NOT_LOADED_LABEL, PARTITION_CLASS_LABELS, topic_health_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topic.deletion_status import describe_deletion
 from ktui.widgets.text.cells import TextRun, Tone, plain
@@ -35,7 +35,8 @@ def list_lines(
     is_coloured: bool,
 ) -> Iterator[str]:
     """Yield a table with one row per topic, including rate columns if rates were measured."""
-    runs = [_health_label(topic, snapshot) for topic in topics]
+    stalls = Stalls.from_snapshot(snapshot)
+    runs = [_health_label(topic, snapshot, stalls) for topic in topics]
     titles = (*_LIST_TITLES[:-1], *(() if rates is None else _RATE_TITLES), _LIST_TITLES[-1])
     rows = [
         (
@@ -65,8 +66,11 @@ def _rate_cells(measured: MeasuredRate | None) -> tuple[str, str]:
     return rate(measured.messages_per_s), plain(bytes_cell(bytes_rate))
 
 
-def problem_lines(problems: Sequence[ClassifiedPartition], *, is_coloured: bool) -> Iterator[str]:
+def problem_lines(
+    problems: Sequence[ClassifiedPartition], stalls: Stalls | None = None, *, is_coloured: bool
+) -> Iterator[str]:
     """Yield a table with one row per unhealthy partition."""
+    states = [partition_state_text(topic, row, stalls) for topic, row, _ in problems]
     rows = [
         (
             safe(topic.name),
@@ -75,11 +79,11 @@ def problem_lines(problems: Sequence[ClassifiedPartition], *, is_coloured: bool)
             _format_broker_ids(row.replicas),
             _format_broker_ids(row.isr),
             number(topic.settings.min_isr),
-            PARTITION_CLASS_LABELS[health_class],
+            state.text,
         )
-        for topic, row, health_class in problems
+        for (topic, row, _), state in zip(problems, states, strict=True)
     ]
-    tones = [CLASS_TONE[health_class] for _, _, health_class in problems]
+    tones = [state.tone for state in states]
     right = ("PARTITION", "LEADER", "MIN ISR")
     yield from table_lines(_PROBLEM_TITLES, rows, right=right, tones=tones, is_coloured=is_coloured)
 
@@ -88,29 +92,25 @@ def describe_lines(
     snapshot: ClusterSnapshot, topic: Topic, details: TopicDetails, *, is_coloured: bool
 ) -> Iterator[str]:
     """Yield a topic's summary line, partition table and config overrides."""
+    stalls = Stalls.from_snapshot(snapshot)
     size_text = size_with_unit(snapshot.sizes.by_topic.get(topic.name))
     is_tiered = any((one.name, one.value) == ("remote.storage.enable", "true") for one in details.overrides)
     internal = "  internal" if topic.belongs_to_kafka else ""
     yield (
         f"{safe(topic.name)}  id {topic_id(topic.id)}{internal}  {counted(topic.partition_count, 'partition')}"
         f"  RF {number(topic.replication_factor)}  min ISR {number(topic.settings.min_isr)}"
-        f"  {'local size' if is_tiered else 'size'} {size_text}  {_health_label(topic, snapshot).text}"
+        f"  {'local size' if is_tiered else 'size'} {size_text}  {_health_label(topic, snapshot, stalls).text}"
     )
-    classes = [_partition_class(row, topic) for row in partitions(topic.table)]
-    rows = [
-        _partition_row(row, details, health_class)
-        for row, health_class in zip(partitions(topic.table), classes, strict=True)
-    ]
-    tones = [CLASS_TONE[health_class] if health_class is not None else Tone.MUTED for health_class in classes]
+    described = [(row, partition_state_text(topic, row, stalls)) for row in partitions(topic.table)]
+    rows = [_partition_row(row, details, state.text) for row, state in described]
+    tones = [state.tone for _, state in described]
     right = ("PARTITION", "LEADER", "EPOCH", "EARLIEST", "LATEST")
     for line in table_lines(_PARTITION_TITLES, rows, right=right, tones=tones, is_coloured=is_coloured):
         yield f"  {line}"
     yield from _config_lines(details)
 
 
-def _partition_row(
-    row: Partition, details: TopicDetails, health_class: PartitionClass | None
-) -> tuple[str, ...]:
+def _partition_row(row: Partition, details: TopicDetails, state: str) -> tuple[str, ...]:
     """Return the table cells of a partition: its leader, replicas, offsets and health."""
     eligible = None if details.eligible_leaders is None else details.eligible_leaders.get(row.index)
     return (
@@ -123,7 +123,7 @@ def _partition_row(
         UNKNOWN if eligible is None else _format_broker_ids(eligible),
         number(details.earliest.get(row.index)),
         number(details.latest.get(row.index)),
-        NOT_LOADED_LABEL if health_class is None else PARTITION_CLASS_LABELS[health_class],
+        state,
     )
 
 
@@ -137,17 +137,12 @@ def _config_lines(details: TopicDetails) -> Iterator[str]:
     yield f"  {counted(others, 'other config')} inherited from the brokers or defaults (use --json to list all)"
 
 
-def _partition_class(row: Partition, topic: Topic) -> PartitionClass | None:
-    """Return a partition's health class, or None if the partition has not been loaded."""
-    return topic.class_of(row) if row.is_loaded else None
-
-
-def _health_label(topic: Topic, snapshot: ClusterSnapshot) -> TextRun:
+def _health_label(topic: Topic, snapshot: ClusterSnapshot, stalls: Stalls | None) -> TextRun:
     """Return a topic's health as styled text, or its deletion status if it is being deleted."""
     return (
         TextRun(describe_deletion(topic, snapshot), Tone.WARN)
         if topic.is_deleting
-        else topic_health_text(topic.health_without_moves)
+        else topic_state_text(topic, stalls)
     )
 
 

@@ -8,11 +8,11 @@ from typing import Final
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.cluster.problems.node_states import broker_health
-from ktui.tui.cells.loss_lines import loss_line
+from ktui.tui.cells.loss_lines import _loss_lines
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.impact import ImpactLevel, ImpactScanner
+from ktui.tui.lists.impact import ImpactScanner
 from ktui.tui.lists.ordering import NameAndBytes, largest_topics
 from ktui.tui.lists.partition_filters import (
     BrokerPartitionFilter,
@@ -116,11 +116,7 @@ class BrokerDetails:
     def _outage_impact_lines(self, state: ConsoleState, width: int) -> Steps[Sequence[Line]]:
         """Build lines that describe how the broker's outage affects partitions and which events it has caused."""
         impact = yield from self._impact_scanner.find(state.snapshot.topics)
-        lines = [
-            (_INDENT, *loss_line(impact, level, width - INDENT))
-            for level in ImpactLevel
-            if level in impact.of
-        ]
+        lines = [(_INDENT, *line) for _, line in _loss_lines(impact, width - INDENT)]
         groups = (group for group in reversed(state.timeline.stories) if group.broker == self.broker)
         group = next(groups, None)
         effects = describe_consequences(group) if group is not None and group.is_open else ""

@@ -9,8 +9,7 @@ from ktui.adapters.cluster.model import Broker
 from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.cells.loss_lines import loss_line
-from ktui.tui.lists.impact import ImpactLevel
+from ktui.tui.cells.loss_lines import _loss_lines
 from ktui.tui.problems.all_clear import no_problems_message
 from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, problem_title
 from ktui.tui.problems.lines import (
@@ -21,7 +20,7 @@ from ktui.tui.problems.lines import (
     short_effect,
 )
 from ktui.tui.problems.locations import problem_location
-from ktui.tui.problems.verdict import headline
+from ktui.tui.problems.verdict import _with_cluster_counts, headline
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.verdict import OK_SYMBOL
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
@@ -104,7 +103,9 @@ def _is_broker_down(problem: Problem) -> bool:
 def _panel_title(facts: OverviewFacts, worst: Problem, broker: Broker | None, width: int) -> str:
     """Return the headline of the worst problem, or describe the absence of `broker` if one is given."""
     if broker is None:
-        return headline(worst, facts.times, facts.now, width - _TITLE_MARGIN)
+        return headline(
+            _with_cluster_counts(worst, facts.snapshot), facts.times, facts.now, width - _TITLE_MARGIN
+        )
     return f"Broker {broker.id} {describe_broker_outage(broker, facts.times, facts.now)}"
 
 
@@ -127,9 +128,8 @@ def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[P
         for index, line in enumerate(impact_lines(worst, facts.snapshot, facts.times, width)):
             yield PanelRow(line, RowLink(problem_location(worst), index))
         return
-    for level in ImpactLevel:
-        if level in facts.damage.of:
-            yield PanelRow(loss_line(facts.damage, level, width), RowLink(PROBLEMS, level))
+    for level, line in _loss_lines(facts.damage, width):
+        yield PanelRow(line, RowLink(PROBLEMS, level))
 
 
 def _other_problem_rows(facts: OverviewFacts, others: Sequence[Problem], width: int) -> Iterator[PanelRow]:

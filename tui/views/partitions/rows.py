@@ -15,7 +15,6 @@ from ktui.tui.cells.partition_cells import (
     BrokerStates,
     RecentChanges,
     epoch_cell,
-    health_cell,
     isr_cell,
     leader_column_cell,
     min_isr_cell,
@@ -24,6 +23,7 @@ from ktui.tui.cells.partition_cells import (
 from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.cells.values import size_cell
 from ktui.tui.lists.selection import PartitionIndex
+from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
@@ -121,7 +121,7 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext)
         epoch_cell(partition),
         look.rates.cell((topic.name, partition.index)),
         size_cell(size_bytes, Tone.NORMAL if size_bytes else Tone.MUTED),
-        look.states.stall(topic.name, partition.index) or health_cell(topic, partition),
+        partition_state_text(topic, partition, look.states.stalls),
     )
     symbol = CHANGED_SIGN if changed else ""
     if not look.with_topic:

@@ -9,6 +9,7 @@ from typing import ClassVar
 
 from textual import on
 
+from ktui.adapters.cluster._partition_states import lasting_stalls
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.aliases import method_aliases
@@ -240,11 +241,11 @@ class PartitionsView(PartitionTableView):
 
     def filter_key(self) -> Hashable:
         """Return a key for the problems-only filter if it is on, or None to list all partitions."""
-        return "troubled" if self._problems_only else None
+        return ("troubled", lasting_stalls(self.state.snapshot)) if self._problems_only else None
 
     def create_selector(self) -> PartitionSelector:
         """Create a selector for the unhealthy partitions."""
-        return partition_filters.unhealthy_partition_selector()
+        return partition_filters.unhealthy_partition_selector(lasting_stalls(self.state.snapshot))
 
     def title(self) -> Line:
         name = TextRun("Partitions", Tone.TITLE)

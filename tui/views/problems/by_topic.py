@@ -6,20 +6,25 @@ from collections.abc import Hashable
 from dataclasses import field
 from typing import Final
 
-from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster._partition_states import (
+    State,
+    has_problem,
+    partition_state,
+    problem_partitions,
+    summarize_topic,
+)
 from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
-from ktui.tui.lists.partition_health import partitions_in_class, unhealthy_partition_indexes
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
+from ktui.tui.text._partition_states import STATE_TEXTS
 from ktui.tui.text.formats import number, rate
-from ktui.tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.problems.rows import REASSIGNING_LABEL
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
@@ -35,9 +40,9 @@ COLUMNS: Final = (
 )
 
 
-def unhealthy_topic_selector() -> TopicSelector:
-    """Create a selector for the topics that have unhealthy or reassigning partitions."""
-    return TopicSelector(lambda topic: topic.health.troubled > 0 or topic.health.moving > 0)
+def unhealthy_topic_selector(stalls: Stalls | None = None) -> TopicSelector:
+    """Create a selector for the topics that have unhealthy, stalled or reassigning partitions."""
+    return TopicSelector(lambda topic: has_problem(topic, stalls) or topic.health.moving > 0)
 
 
 def sort_by_health(topics: TopicMap) -> Steps[OrderedTopics]:
@@ -78,12 +83,8 @@ class TopicProblemRows:
 
 def _topic_row(topic: Topic, context: TopicProblemContext) -> Row:
     """Build the table row for a topic with unhealthy or reassigning partitions."""
-    if topic.health.troubled:
-        state, in_sync, impact = _describe_worst_partition(topic, context.states)
-        count = topic.health.of_class(topic.health.worst)
-    else:
-        state, in_sync, impact = TextRun(REASSIGNING_LABEL, Tone.MUTED), TextRun(""), "planned"
-        count = topic.health.moving
+    worst, count = summarize_topic(topic, context.states.stalls)
+    state, (in_sync, impact) = STATE_TEXTS[worst], _describe_worst_partition(topic, worst, context.states)
     per_s = context.rates.with_lower_bounds.per_s(topic.name)
     cells = (
         TextRun(safe(topic.name), Tone.TITLE if state.tone is Tone.BAD else Tone.NORMAL),
@@ -97,22 +98,15 @@ def _topic_row(topic: Topic, context: TopicProblemContext) -> Row:
     return Row(topic.name, cells)
 
 
-def _describe_worst_partition(topic: Topic, states: BrokerStates) -> tuple[TextRun, TextRun, str]:
-    """Return the topic's worst health class, the smallest ISR in that class, and a description of the impact."""
-    health_class = topic.health.worst
-    indexes = list(
-        unhealthy_partition_indexes(topic)
-        if health_class is PartitionClass.UNDER_REPLICATED
-        else partitions_in_class(topic, health_class)
-    )
-    if not indexes:
-        return TextRun(PARTITION_CLASS_LABELS[health_class], CLASS_TONE[health_class]), TextRun(""), ""
-    worst = min(
-        (partition_at(topic.table, index) for index in indexes), key=lambda partition: len(partition.isr)
-    )
-    in_sync = 0 if health_class is PartitionClass.OFFLINE else len(worst.isr)
+def _describe_worst_partition(topic: Topic, worst: State, states: BrokerStates) -> tuple[TextRun, str]:
+    """Return the smallest ISR among the partitions in the topic's worst state, and a description of the impact."""
+    rows = (partition_at(topic.table, index) for index in problem_partitions(topic, states.stalls))
+    found = (row for row in rows if partition_state(topic, row, states.stalls) is worst)
+    partition = min(found, key=lambda row: len(row.isr), default=None)
+    if partition is None:
+        return TextRun(""), "planned" if worst is State.REASSIGNING else ""
+    in_sync = 0 if worst is State.OFFLINE else len(partition.isr)
     return (
-        TextRun(PARTITION_CLASS_LABELS[health_class], CLASS_TONE[health_class]),
-        TextRun(f"{in_sync} of {len(worst.replicas)}", value=in_sync),
-        describe_impact(worst, health_class, states, topic.name),
+        TextRun(f"{in_sync} of {len(partition.replicas)}", value=in_sync),
+        describe_impact(partition, topic.class_of(partition), states, topic.name),
     )

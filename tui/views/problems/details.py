@@ -9,8 +9,8 @@ from ktui.adapters.cluster.leaderless import has_electable_replica
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.adapters.problems.tracker import ProblemsSnapshot
-from ktui.tui.cells.loss_lines import loss_line
-from ktui.tui.lists.impact import ImpactLevel, PartitionImpact
+from ktui.tui.cells.loss_lines import _loss_lines
+from ktui.tui.lists.impact import PartitionImpact
 from ktui.tui.problems.descriptions import SEVERITY_TONE, problem_title
 from ktui.tui.problems.lines import HintLookup, impact_lines, next_step_line, problem_summary_lines
 from ktui.tui.text.formats import age, counted
@@ -58,7 +58,7 @@ def detail_lines(
     text_width = width - len(_INDENT.text) - 1
     impact = list(impact_lines(problem, snapshot, times, text_width))
     if damage.of and problem.kind is not ProblemKind.CLUSTER_UNREACHABLE:
-        impact = [loss_line(damage, level, text_width) for level in ImpactLevel if level in damage.of]
+        impact = [line for _, line in _loss_lines(damage, text_width)]
         if problem.start_first is not None and problem.reason:
             impact.append((TextRun(problem.reason, Tone.WARN),))
     for line in (*impact, *affected_client_lines(problem, damage, users)):

@@ -5,22 +5,31 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import accumulate
 from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster._partition_states import stalled_partitions
 from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.frozen import frozen
-from ktui.tui.cells.partition_cells import BrokerStates, describe_cause, isr_cell, min_isr_cell, replicas_cell
+from ktui.tui.cells.partition_cells import (
+    BrokerStates,
+    describe_cause,
+    describe_impact,
+    isr_cell,
+    min_isr_cell,
+    replicas_cell,
+)
 from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.partition_health import HEALTHY_RANK, partitions_in_class, severity_ranks
 from ktui.tui.lists.selection import PartitionSelector, SelectedPartitions
 from ktui.tui.lists.slices import Steps
+from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.formats import UNKNOWN, age
-from ktui.tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, TextRun, Tone
@@ -42,16 +51,18 @@ WORST_FIRST: Final = (
     PartitionClass.AT_MIN_ISR,
     PartitionClass.UNDER_REPLICATED,
 )
-REASSIGNING_LABEL: Final = "reassigning"
 
 
 class UnhealthyPartitionSearch:
     """A search for unhealthy and reassigning partitions that reuses its results for unchanged chunks of topics."""
 
-    def __init__(self) -> None:
+    def __init__(self, stalls: Stalls | None = None) -> None:
+        """Set up the search. Partitions whose only problem is one of the `stalls` are listed in the class OK."""
         self._selectors = {health_class: _selector_for_class(health_class) for health_class in WORST_FIRST}
+        if stalls is not None:
+            self._selectors[PartitionClass.OK] = PartitionSelector(partial(_only_stalled_partitions, stalls))
         self._moving = PartitionSelector(
-            _healthy_reassigning_partitions, lambda chunk: chunk.health.moving > 0
+            partial(_healthy_reassigning_partitions, stalls), lambda chunk: chunk.health.moving > 0
         )
 
     def find(self, topics: TopicMap, limit: int = LIMIT) -> Steps[UnhealthyPartitions]:
@@ -82,14 +93,20 @@ def _selector_for_class(health_class: PartitionClass) -> PartitionSelector:
     )
 
 
-def _healthy_reassigning_partitions(topic: Topic) -> Iterable[int]:
+def _only_stalled_partitions(stalls: Stalls, topic: Topic) -> Iterable[int]:
+    """Return the indexes of the topic's partitions that are stalled although their ISR is complete."""
+    ranks = severity_ranks(topic)
+    return (index for index in stalled_partitions(topic, stalls) if ranks[index] == HEALTHY_RANK)
+
+
+def _healthy_reassigning_partitions(stalls: Stalls | None, topic: Topic) -> Iterable[int]:
     """Return the indexes of the topic's partitions that are being reassigned and are otherwise healthy."""
     if not topic.moving:
         return ()
-    severities = severity_ranks(topic)
+    severities, stalled = severity_ranks(topic), stalled_partitions(topic, stalls)
     return (
         index
-        for index in sorted(topic.moving)
+        for index in sorted(set(topic.moving).difference(stalled))
         if index < len(severities) and severities[index] == HEALTHY_RANK
     )
 
@@ -161,13 +178,13 @@ class PartitionProblemRows:
         key = (topic.name, number)
         since = self._context.since.get(key)
         duration_s = None if since is None else self._context.now - since
-        if health_class is None:
-            name, cause = TextRun(REASSIGNING_LABEL, Tone.MUTED), "planned"
-        else:
-            name = TextRun(PARTITION_CLASS_LABELS[health_class], CLASS_TONE[health_class])
-            cause = describe_cause(partition, health_class, self._context.states, topic.name)
+        states, cause = self._context.states, "planned"
+        if health_class is PartitionClass.OK:
+            cause = describe_impact(partition, health_class, states, topic.name)
+        elif health_class is not None:
+            cause = describe_cause(partition, health_class, states, topic.name)
         cells = (
-            name,
+            partition_state_text(topic, partition, states.stalls),
             TextRun(safe(topic.name)),
             TextRun(str(number)),
             replicas_cell(partition, self._context.states),

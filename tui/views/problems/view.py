@@ -8,6 +8,8 @@ from typing import ClassVar, Final
 
 from textual import on
 
+from ktui.adapters.cluster._partition_states import lasting_stalls, problem_partitions
+from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.tui.actions.command import CommandError
@@ -18,7 +20,6 @@ from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner
-from ktui.tui.lists.partition_health import unhealthy_partition_indexes
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.all_clear import no_problems_message
@@ -47,10 +48,7 @@ from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 
 class ProblemTableMode(Enum):
-    """The table that the Problems screen shows, in the order in which `tab` cycles through them.
-
-    Each value is the label of the next mode.
-    """
+    """The table that the Problems screen shows, in the order in which `tab` cycles through them."""
 
     ALL = "by topic"
     TOPICS = "by partition"
@@ -58,6 +56,7 @@ class ProblemTableMode(Enum):
 
 
 _MODES: Final = tuple(ProblemTableMode)
+_MODE_LABELS: Final = dict(zip(_MODES, ("all", "by topic", "by partition"), strict=True))
 MAX_SNOOZE_DAYS: Final = 30
 
 
@@ -101,8 +100,7 @@ class ProblemsView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._mode = ProblemTableMode.ALL
-        self._search = problems.UnhealthyPartitionSearch()
-        self._unhealthy_selector = topic_problems.unhealthy_topic_selector()
+        self._create_searches(None)
         self._impact_scan: tuple[int | None, ImpactScanner] = (None, ImpactScanner())
         self._name_selector: TopicSelector | None = None
         self._consumers = ConsumerIndexer()
@@ -117,9 +115,23 @@ class ProblemsView(DetailedTableView):
 
     def set_filter(self, text: str) -> None:
         self._name_selector = None
-        self._search = problems.UnhealthyPartitionSearch()
-        self._unhealthy_selector = topic_problems.unhealthy_topic_selector()
+        self._create_searches(self._stalls)
         super().set_filter(text)
+
+    def _create_searches(self, stalls: Stalls | None) -> None:
+        """Discard the cached search results, which depend on the filter and on the stalled partitions."""
+        self._stalls = stalls
+        self._search = problems.UnhealthyPartitionSearch(stalls)
+        self._unhealthy_selector = topic_problems.unhealthy_topic_selector(stalls)
+
+    def _start_over(self) -> None:
+        """Return to the list of all problems, because the other tables omit those that affect no partition."""
+        if self._mode is not ProblemTableMode.ALL:
+            self._switch_to(ProblemTableMode.ALL)
+
+    def _switch_to(self, mode: ProblemTableMode) -> None:
+        self.arranger.sort, self.marks, self._mode = None, frozenset(), mode
+        self.rebuild_from_start()
 
     def build(self) -> Steps[RowModel]:
         """Incrementally build the table model for the current mode and filter."""
@@ -129,6 +141,8 @@ class ProblemsView(DetailedTableView):
             return problem_rows.ProblemListRows(
                 found, self.available_width, state.times, state.now(), state.hint, state.snoozed_until
             )
+        if (stalls := lasting_stalls(snapshot)) != self._stalls:
+            self._create_searches(stalls)
         topics = snapshot.topics
         if not self.name_filter.is_empty:
             if self._name_selector is None:
@@ -204,7 +218,7 @@ class ProblemsView(DetailedTableView):
         topic = state.snapshot.topics.get(self.current_topic() or "")
         if topic is None:
             return ()
-        found = [(topic, index) for index in unhealthy_partition_indexes(topic)]
+        found = [(topic, index) for index in problem_partitions(topic, self._stalls)]
         count_text = f"  {number(len(found))} of {counted(topic.partition_count, 'partition')}"
         title = heading((TextRun(safe(topic.name), Tone.TITLE), TextRun(count_text, Tone.MUTED)), width)
         return (title, *partition_lines(found, self._broker_states, width, self.detail_height - 1))
@@ -218,13 +232,14 @@ class ProblemsView(DetailedTableView):
             return self._problem_count_title()
         if isinstance(model, problems.PartitionProblemRows) and model.problems.is_full:
             return (name, TextRun(f"  showing only the worst {number(model.count)}", Tone.WARN))
-        if isinstance(model, topic_problems.TopicProblemRows) and model.count:
-            text = counted(model.count, "topic")
-            if self.name_filter.is_empty:
-                text = f"{counted(self.state.snapshot.topics.health.troubled, 'partition')} in {text}"
-            return (name, TextRun(f"  {text}{self._order_note}", Tone.MUTED))
-        count = f"{number(model.count)}{self._order_note}" if model.count else "none"
-        return (name, TextRun(f"  {count}", Tone.MUTED))
+        is_by_topic = isinstance(model, topic_problems.TopicProblemRows)
+        noun = "topic" if is_by_topic else "partition"
+        if not model.count:
+            return (TextRun(f"No affected {noun}s", Tone.TITLE),)
+        text, troubled = counted(model.count, noun), self.state.snapshot.topics.health.troubled
+        if is_by_topic and troubled and self.name_filter.is_empty and self._stalls is None:
+            text = f"{counted(troubled, 'partition')} in {text}"
+        return (TextRun(text, Tone.TITLE), TextRun(self._order_note))
 
     @property
     def _order_note(self) -> str:
@@ -244,9 +259,15 @@ class ProblemsView(DetailedTableView):
         return (TextRun(text, Tone.TITLE), TextRun(order), TextRun(missing, Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
-        """Return the notes next to the title, including a hint about the table that `tab` shows next."""
-        tab_hint = (TextRun(f"{self.state.key('next-tab')}: {self._mode.value}", Tone.MUTED),)
-        return (*super().remarks(), tab_hint)
+        """Return the notes next to the title, and the tables that `tab` cycles through."""
+        count = len(self.state.problems.counted_problems)
+        tabs = []
+        for mode, label in _MODE_LABELS.items():
+            text = f"{label} {number(count)}" if count and mode is ProblemTableMode.ALL else label
+            tabs.append(
+                TextRun(f"[{text}]", Tone.ACCENT) if mode is self._mode else TextRun(f" {text} ", Tone.MUTED)
+            )
+        return (*super().remarks(), tuple(tabs))
 
     def empty_text(self, model: RowModel) -> str:
         if not self.name_filter.is_empty:
@@ -257,7 +278,8 @@ class ProblemsView(DetailedTableView):
             and self.state.problems.counted_problems
             and snapshot.knows_topics
         ):
-            return "No partitions have problems."
+            others = counted(len(self.state.problems.counted_problems), "other problem")
+            return f"No partitions have problems. Press {self.state.key('problems')} to see {others}."
         return no_problems_message(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
 
     def offered_commands(self) -> frozenset[str]:
@@ -281,9 +303,7 @@ class ProblemsView(DetailedTableView):
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":
-            self.arranger.sort, self.marks = None, frozenset()
-            self._mode = _MODES[(_MODES.index(self._mode) + 1) % len(_MODES)]
-            self.rebuild_from_start()
+            self._switch_to(_MODES[(_MODES.index(self._mode) + 1) % len(_MODES)])
         elif name == "put-off" and (problem := self._selected_problem) is not None:
             self.state.snooze(problem)
             if not problem.is_put_off and problem.kind is ProblemKind.UNCLEAN_ELECTION:

@@ -88,7 +88,7 @@ def _throughput_line(topic: Topic, renderer: RateRenderer) -> Line:
 
 def _health_summary(topic: Topic) -> Iterator[TextRun]:
     """Yield the number of partitions in each health class, or a replication summary if the topic is healthy."""
-    health = topic.health_without_moves
+    health = topic.health
     if health.worst is PartitionClass.OK:
         yield topic_health_text(health)
         yield TextRun(f"   {_describe_healthy_topic(topic)}", Tone.MUTED)
@@ -109,7 +109,7 @@ def _describe_healthy_topic(topic: Topic) -> str:
     if health.without_replicas:
         return f"the server lists no replicas for {counted(health.without_replicas, 'partition')}"
     text = "all partitions have a leader and are fully replicated"
-    if health.troubled:
+    if health.moving:
         text = "all partitions have a leader, and new replicas are catching up"
     if health.not_preferred_leader:
         text += f"; {health.not_preferred_leader:,} with a non-preferred leader"

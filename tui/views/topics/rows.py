@@ -26,9 +26,8 @@ from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.selection import TopicSelector
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.lists.topic_order import SortKey, health_sort_key, sort_topics
+from ktui.tui.text._partition_states import topic_state_text
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
-from ktui.tui.text.labels import topic_health_text
-from ktui.tui.text.node_states import topic_stall_label
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
@@ -61,7 +60,7 @@ class TopicColumnWidths(NamedTuple):
         topics = snapshot.topics
         health = topics.health
         is_healthy = health.worst is PartitionClass.OK and not (
-            health.moving or health.not_loaded or topics.deleting
+            health.moving or health.not_loaded or topics.deleting or Stalls.from_snapshot(snapshot)
         )
         size_width = max(6, len(missing_value_text(snapshot, LOG_DIRECTORIES)))
         return TopicColumnWidths(
@@ -217,8 +216,8 @@ def topic_row(topic: Topic, look: TopicRowContext) -> Row:
         look.sizes.get(topic.name),
         (look.rates.ordered_by or look.rates.rates).with_lower_bounds.bytes_per_s(topic.name),
     )
-    partitions, replication_factor, min_isr, health, retention_cell = _fixed_cells(topic)
-    health = topic_stall_label(look.stalls, topic) or health
+    partitions, replication_factor, min_isr, retention_cell = _fixed_cells(topic)
+    health = topic_state_text(topic, look.stalls)
     warning = TextRun("")
     if topic.replication_factor == 1 and look.has_more_brokers:
         warning = TextRun(" ▲", Tone.WARN) if look.has_single_replica_warning(topic.name) else warning
@@ -250,7 +249,7 @@ def _daily_growth_cell(bytes_in: BytesRate | None) -> TextRun:
 
 @lru_cache(maxsize=1_024)
 def _fixed_cells(topic: Topic) -> tuple[TextRun, ...]:
-    """Return the cells that depend only on the topic: partition count, RF, min ISR, health and retention.
+    """Return the cells that depend only on the topic: partition count, RF, min ISR and retention.
 
     They can be cached, because a changed topic is a new object. The name is excluded, because its rendering
     depends on the terminal.
@@ -259,9 +258,6 @@ def _fixed_cells(topic: Topic) -> tuple[TextRun, ...]:
         TextRun(number(topic.partition_count)),
         TextRun(number(topic.replication_factor), value=topic.replication_factor),
         TextRun(number(topic.settings.min_isr), Tone.MUTED),
-        TextRun(BEING_DELETED, Tone.WARN)
-        if topic.is_deleting
-        else topic_health_text(topic.health_without_moves),
         TextRun(retention_label(topic), Tone.MUTED, value=_effective_retention_ms(topic)),
     )
 

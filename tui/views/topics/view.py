@@ -9,7 +9,7 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster._partition_states import has_problem, lasting_stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -300,11 +300,12 @@ class TopicsView(DetailedTableView):
 
     def _topic_selector(self) -> TopicSelector | None:
         """Return the cached selector for the current filters, or None if no filter is active."""
-        cache_key = (self.name_filter.text, self._is_hiding_internal, self._problems_only)
+        stalls = lasting_stalls(self.state.snapshot) if self._problems_only else None
+        cache_key = (self.name_filter.text, self._is_hiding_internal, self._problems_only, stalls)
         if cache_key != self._selector_key:
             self._selector_key = cache_key
             self._selector = (
-                None if cache_key == ("", False, False) else TopicSelector(self._build_predicate())
+                None if cache_key == ("", False, False, None) else TopicSelector(self._build_predicate())
             )
         return self._selector
 
@@ -317,13 +318,13 @@ class TopicsView(DetailedTableView):
         """Return a function that tests whether a topic passes the name, internal and problems-only filters."""
         matches = self.name_filter.matches
         hides_internal, problems_only = self._is_hiding_internal, self._problems_only
-        healthy = PartitionClass.OK
+        stalls = lasting_stalls(self.state.snapshot)
 
         def passes_filters(topic: Topic) -> bool:
             """Return whether the topic passes all the active filters."""
             if hides_internal and not rows.is_listed(topic):
                 return False
-            if problems_only and topic.health.worst is healthy and not topic.is_deleting:
+            if problems_only and not (has_problem(topic, stalls) or topic.is_deleting):
                 return False
             return matches(topic.name)
 

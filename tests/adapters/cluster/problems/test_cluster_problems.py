@@ -57,7 +57,13 @@ def test_a_missing_broker_is_one_problem_with_all_that_it_does():
     (problem,) = look(seen).counted_problems
     assert (problem.key, problem.severity, problem.since) == ("broker-missing:3", Severity.RED, 50.0)
     assert problem.effect == ProblemImpact(
-        offline=1, refuse_writes=3, one_from_refusing=6, one_from_offline=2, lack_a_copy=9, topic="audit"
+        offline=1,
+        refuse_writes=3,
+        one_from_refusing=6,
+        one_from_offline=2,
+        lack_a_copy=9,
+        topic="audit",
+        under_replicated=20,
     )
 
 
@@ -136,7 +142,7 @@ def test_a_lost_disk_is_the_cause_of_what_lay_there():
         "log-directory-failed:3:/d",
         "under-replicated:late",
     ]
-    assert view.worst.effect == ProblemImpact(offline=1, one_from_refusing=2)
+    assert view.worst.effect == ProblemImpact(offline=1, one_from_refusing=2, under_replicated=2)
     lacking = view.of(ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_REPLICATED)
     causes = {problem.about.topic: problem.explained_by for problem in lacking}
     assert causes == {"audit": view.worst.key, "orders": view.worst.key, "late": None}

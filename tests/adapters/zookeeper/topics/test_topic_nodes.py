@@ -26,6 +26,7 @@ def test_every_version_of_a_topic() -> None:
     assert parse_topic_node("orders", V1).id is None
     assert replicas(V2) == [(1, 2), (2, 3, 1), (3, 1)]
     assert parse_topic_node("orders", V2).moving == (1,)
+    assert parse_topic_node("orders", V2).adding == ((1, (1,)),)
     assert replicas(V3) == [(3,)] + 10 * [(1,)]
     assert parse_topic_node("orders", V3).id == bytes.fromhex("8d2b8ecbeccbbc46746e15fa05225164")
     assert parse_topic_node("orders", V3).moving == ()

@@ -37,7 +37,7 @@ def test_counts_that_need_replica_lists_are_unknown_without_them() -> None:
     leader_only = replace(partition(0, (1,)), replicas=(), isr=())
     counts = status_document(kraft([topic("orders", [leader_only])]), limit=None)["counts"]
     unknown = [name for name, count in counts.items() if count is None]
-    assert unknown == ["under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader"]
+    assert unknown == ["under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader", "stalled"]
 
 
 def test_one_topic_is_one() -> None:

@@ -40,10 +40,10 @@ def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
         "NEXT",
     ]
     assert re.split(" {2,}", row)[1:] == [
-        "red",
+        "critical",
         "broker 2 is missing",
         "41s",
-        "6 partitions under min ISR, 24 at min ISR",
+        "6 partitions under min ISR, 24 at min ISR, 30 under-replicated",
         "start broker 2",
     ]
 
@@ -74,7 +74,7 @@ async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
         """The other brokers are reachable."""
 
     poll = SimpleNamespace(kind=SimpleNamespace(find_refusing_brokers=refusing))
-    fake: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault)
+    fake: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault, newest=small)
     seen = await OpenCluster.with_reachability(
         fake, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
     )

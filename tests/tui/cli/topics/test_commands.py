@@ -117,6 +117,7 @@ async def test_list_as_json(stage: Stage, capsys: pytest.CaptureFixture[str]) ->
         "replication_factor": 3,
         "min_isr": 2,
         "health": "ok",
+        "state": "ok",
         "size_bytes": 5000,
         "rates": None,
     }
@@ -197,6 +198,7 @@ async def test_describe_as_json(
     document = json.loads(capsys.readouterr().out)
     (topic,) = document["topics"]
     assert topic["partitions"][0] == {
+        "state": "ok",
         "partition": 0,
         "leader": 1,
         "leader_epoch": 4,

@@ -132,6 +132,7 @@ def test_a_dead_broker_says_what_it_costs_by_topic_and_what_to_press() -> None:
     assert plain(panel.title) == "✕ Broker 2 left at 13:59:19Z  10.0.0.12:9092, rack b"
     assert plain(panel.notes) == "ongoing for 41s"
     assert lines(panel) == [
+        "under-replicated 30 of 30 partitions",
         "under min ISR 6 orders ×6 acks=all writes are rejected",
         "at min ISR 24 payments ×12 invoices ×6 __consumer_offsets ×3 audit.log ×3"
         " one more failure blocks acks=all writes",

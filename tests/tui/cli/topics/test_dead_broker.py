@@ -1,0 +1,68 @@
+"""`topic list` and `topic describe` on a server whose metadata still lists a broker that refuses connections."""
+
+from __future__ import annotations
+
+import json
+import socket
+from collections.abc import Iterator
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.live.oneshot import OpenCluster
+from ktui.tui.cli.cluster.status import _run_status
+from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
+from tests.support.clusters.foreign import refusing
+
+INVALID_REQUEST = 42
+
+
+@pytest.fixture
+def target() -> Iterator[ConnectionConfig]:
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        with refusing(INVALID_REQUEST, elsewhere={2: closed.getsockname()[1]}) as server:
+            yield ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
+
+
+async def test_lists_and_descriptions_find_the_offline_partitions_of_status(
+    target: ConnectionConfig, capsys: pytest.CaptureFixture[str]
+) -> None:
+    await _run_status(target, as_json=True, limit=None, watch_s=None)
+    problems = json.loads(capsys.readouterr().out)["problems"]
+    offline = [(row["topic"], row["partition"]) for row in problems if row["class"] == "offline"]
+    assert offline
+
+    await list_topics(target, TopicListOptions(unavailable=True, as_json=True))
+    assert [
+        (row["topic"], row["partition"]) for row in json.loads(capsys.readouterr().out)["problems"]
+    ] == offline
+
+    name, index = offline[0]
+    await describe_topics(target, [name], as_json=True)
+    (described,) = json.loads(capsys.readouterr().out)["topics"]
+    assert (described["health"], described["partitions"][index]["leader"]) == ("offline", None)
+
+
+async def test_a_list_says_that_the_metadata_is_frozen(
+    target: ConnectionConfig, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    read = OpenCluster.snapshot
+
+    async def without_controller(cluster: OpenCluster) -> object:
+        return replace(await read(cluster), has_no_controller=True)
+
+    monkeypatch.setattr(OpenCluster, "snapshot", without_controller)
+    await list_topics(target, TopicListOptions())
+    assert "metadata is frozen" in capsys.readouterr().err
+
+
+async def test_a_list_of_a_healthy_cluster_waits_for_no_further_check(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delattr(OpenCluster, "with_reachability")
+    with refusing(INVALID_REQUEST) as server:
+        healthy = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
+        assert await list_topics(healthy, TopicListOptions(as_json=True)) == 0
+    assert {topic["state"] for topic in json.loads(capsys.readouterr().out)["topics"]} == {"ok"}
