@@ -6,7 +6,7 @@ import asyncio
 import os
 import shutil
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
 from typing import Final, TypeVar
@@ -17,13 +17,15 @@ from ktui.adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
 from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import Progress
-from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
+from ktui.adapters.client.client import KafkaClient, all_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.retries import RetryPolicy
-from ktui.adapters.client.types import OffsetSpec, TopicDescription
+from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConfigError, GuardError
@@ -173,11 +175,21 @@ async def _read_ranges(reader: PartitionReader, options: BackupOptions) -> tuple
     starts = [log.offsets.start for log in logs]
     all_offsets = sum(ends) - sum(starts)
     if options.from_ms is not None:
-        found = _by_partition(await reader.list_offsets(reader.partitions, options.from_ms))
-        starts = [end if offset < 0 else min(offset, end) for offset, end in zip(found, ends, strict=True)]
+        starts = await _offsets_at_time(reader, options.from_ms, ends)
     return list(map(PartitionRange, starts, ends, watermarks)), (sum(ends) - sum(starts)) / max(
         1, all_offsets
     )
+
+
+async def _offsets_at_time(reader: PartitionReader, at_ms: int, ends: Sequence[int]) -> list[int]:
+    """Return the offset at which a backup from this time starts in each partition. Raises AdapterError."""
+    keys = [(reader.topic.name, partition) for partition in reader.partitions]
+    results: dict[TopicPartition, KnownResult]
+    try:
+        results = all_values(await TimeLookup.for_reader(reader).find(keys, at_ms))
+    except InconclusiveLookupError as error:
+        raise AdapterError(f"No backup was written: {error}. Omit --from to back up all records.") from None
+    return [offset_or_end(results[key], end) for key, end in zip(keys, ends, strict=True)]
 
 
 def _by_partition(results: Mapping[int, T | AdapterError]) -> list[T]:

@@ -39,6 +39,7 @@ from ktui.adapters.client.types import (
     OffsetRange,
     OffsetSearch,
     OffsetSpec,
+    Timestamps,
     TopicDescription,
     TopicPartition,
 )
@@ -168,9 +169,9 @@ class KafkaClient:
         *,
         read_committed: bool = False,
     ) -> dict[TopicPartition, int | AdapterError]:
-        """Return each partition's earliest or latest offset, or its first offset at or after a timestamp in ms.
+        """Return each partition's earliest or latest offset. With `read_committed`, the latest is the last stable one.
 
-        The offset is -1 if no record is that recent. With `read_committed`, the latest is the last stable offset.
+        For a timestamp in ms, this returns the broker's raw response, in which -1 proves nothing. Use `TimeLookup`.
         """
         send = partial(_list_offsets, at=at, read_committed=read_committed)
         # A search by timestamp reads the disk or tiered storage, and must not hold up Metadata.
@@ -178,12 +179,11 @@ class KafkaClient:
         return await self._on_leaders(lane, partitions, send, leaders, self._retry)
 
     async def search_offsets(
-        self, partitions: Mapping[str, Iterable[int]], at: int | Mapping[str, int], leaders: LeaderMap
+        self, partitions: Mapping[str, Iterable[int]], at: Timestamps, leaders: LeaderMap
     ) -> OffsetSearch:
         """Return what `list_offsets` does, with each record's timestamp, at a lower cost per partition.
 
-        `at` is an `OffsetSpec`, a timestamp in ms, or a timestamp for each topic. Only the partitions that fail go
-        through the retries of `on_leaders`.
+        Only the partitions that fail go through the retries of `on_leaders`.
         """
         lane = Lane.READ if isinstance(at, OffsetSpec) else Lane.BULK
         search = OffsetSearch(defaultdict(dict), {})

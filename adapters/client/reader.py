@@ -101,6 +101,7 @@ class PartitionReader:
         self.topic = FetchedTopic(topic.name, topic.id)
         self.partitions = range(topic.partition_count if isinstance(topic, Topic) else len(topic.partitions))
         self._client = client
+        self._description = topic
         self._fetcher = Fetcher(
             client, [topic], read_committed=read_committed, max_throttle_s=max_throttle_s, retry=retry
         )

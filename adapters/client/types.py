@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Mapping
 from enum import IntEnum
 from typing import NamedTuple, TypeAlias
 
@@ -12,6 +13,8 @@ from ktui.frozen import frozen
 
 TopicPartition: TypeAlias = tuple[str, int]
 """A topic name and a partition index. It is a plain tuple because hot paths build 200,000 of them at a time."""
+Timestamps: TypeAlias = int | Mapping[str, int | Mapping[int, int]]
+"""The timestamp of a ListOffsets request: one for all partitions, one for each topic, or one for each partition."""
 
 
 class OffsetSpec(IntEnum):
@@ -31,7 +34,7 @@ class OffsetAndTimestamp(NamedTuple):
 
 
 class OffsetSearch(NamedTuple):
-    """The results of one ListOffsets query. A partition that is in neither mapping has no such record."""
+    """The results of one ListOffsets query. A partition that is in neither mapping got the offset -1."""
 
     found: defaultdict[str, dict[int, OffsetAndTimestamp]]
     errors: dict[TopicPartition, AdapterError]

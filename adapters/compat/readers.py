@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
+from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
@@ -12,7 +14,7 @@ from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.client.retries import NO_RETRY
-from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
@@ -142,3 +144,15 @@ class Around:
         link = self._pool.link(leader, Lane.FETCH, timeout_s=10.0)
         reader = _single_link_reader(link, self._topic, self._partition, read_committed=self._read_committed)
         return await NearbyRecords(reader, self._partition).last(range(earliest, end), count)
+
+
+async def require_timestamps(
+    admin: AdminClient,
+    topics: Mapping[str, TopicDescription],
+    starts: Mapping[TopicPartition, int],
+    ends: Mapping[TopicPartition, int],
+    undone: str,
+) -> None:
+    """Raise RequestError unless the records of the partitions are known to have timestamps."""
+    ranges = {key: OffsetRange(start, ends[key]) for key, start in starts.items()}
+    await require_offsets_at_time(admin.client, list(topics.values()), ranges, 0, undone)

@@ -16,7 +16,7 @@ from ktui.adapters.client.requests.last_write import max_timestamps
 from ktui.adapters.client.retries import COORDINATOR_MOVED
 from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -85,11 +85,11 @@ async def last_write_ms(link: Link, topic: str, indexes: Sequence[int]) -> int |
 
 async def last_writes_ms(link: Link, led: Mapping[str, Sequence[int]]) -> dict[str, int | None]:
     """Return the largest timestamp of each topic, without the topics in which a partition failed."""
-    by_topic: dict[str, list[int | RequestError | None]] = {}
+    by_topic: dict[str, list[int | AdapterError | None]] = {}
     for (topic, _), result in (await max_timestamps(link, led)).items():
         by_topic.setdefault(topic, []).append(result)
     return {
         topic: max((at for at in results if isinstance(at, int)), default=None)
         for topic, results in by_topic.items()
-        if not any(isinstance(result, RequestError) for result in results)
+        if not any(isinstance(result, AdapterError) for result in results)
     }

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, TimeResult, UntimedRecordsError
 from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
 from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, TopicPartition
 from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.common.steps import Steps, run_steps, step_chunks
 from ktui.adapters.review import compaction, retention, skew, unused
@@ -31,6 +34,8 @@ class OffsetReader:
         self._client = client
         self._topics = {facts.name: facts for facts in topics}
         self.leaders = LeaderMap(facts.topic for facts in topics)
+        own = [facts.topic for facts in topics]
+        self._lookup = TimeLookup.for_topics(client, own, self.leaders, is_exact=False)
         self.deleted: set[str] = set()
         """The topics that were deleted during the review."""
 
@@ -110,7 +115,15 @@ class OffsetReader:
         partitions = await run_steps(self._select(select))
         if not partitions:
             return []
-        found, errors = await self._client.search_offsets(partitions, at, self.leaders)
+        if isinstance(at, OffsetSpec):
+            found, errors = await self._client.search_offsets(partitions, at, self.leaders)
+        else:
+            keys = [(name, index) for name, indexes in partitions.items() for index in indexes]
+            found, errors = await run_steps(_split_results(await self._lookup.find(keys, at)))
+            # A deleted record with a future timestamp makes every search inconclusive, and is a finding itself.
+            await self._add_max_timestamps(
+                [key for key in errors if isinstance(errors[key], InconclusiveLookupError)]
+            )
         for (name, _), error in errors.items():
             self._fail(name, error)
         return [(facts, found[name]) for name in partitions if (facts := self._topics[name]).error is None]
@@ -162,11 +175,13 @@ class OffsetReader:
             return facts.future.keys() | facts.overdue.keys()
 
         selected = await run_steps(self._select(select))
-        partitions = [(name, index) for name, indexes in selected.items() for index in indexes]
-        results = await self._client.max_timestamps(partitions, self.leaders)
-        for (name, index), timestamp_ms in results.items():
-            if isinstance(timestamp_ms, int):
-                self._topics[name].max_timestamps[index] = timestamp_ms
+        await self._add_max_timestamps(
+            [(name, index) for name, indexes in selected.items() for index in indexes]
+        )
+
+    async def _add_max_timestamps(self, partitions: Sequence[TopicPartition]) -> None:
+        for (name, index), timestamp_ms in (await self._lookup.max_timestamps(partitions)).items():
+            self._topics[name].max_timestamps[index] = timestamp_ms
 
     def _readable(self) -> Iterable[TopicFacts]:
         return (facts for facts in self._topics.values() if facts.error is None)
@@ -188,6 +203,19 @@ class OffsetReader:
         # A broker that merely lags behind the metadata returns the same code, but as a retriable error.
         if isinstance(error, RequestError) and error.code in NO_SUCH_TOPIC and not error.is_retriable:
             self.deleted.add(name)
+
+
+def _split_results(results: Mapping[TopicPartition, TimeResult]) -> Steps[OffsetSearch]:
+    """Separate the records from the errors. Missing timestamps are no error, because the rules allow for them."""
+    search = OffsetSearch(defaultdict(dict), {})
+    for chunk in step_chunks(results.items()):
+        for (name, index), result in chunk:
+            if isinstance(result, OffsetAndTimestamp):
+                search.found[name][index] = result
+            elif isinstance(result, AdapterError) and not isinstance(result, UntimedRecordsError):
+                search.errors[name, index] = result
+        yield
+    return search
 
 
 def _all_partitions(facts: TopicFacts) -> range:

@@ -35,9 +35,7 @@ def find_retention_problems(facts: TopicFacts, cluster: ClusterFacts) -> Iterato
     """Yield the reasons why the topic holds more than its retention configs suggest."""
     if (config := facts.config) is None or not facts.starts:
         return
-    may_have_future = config.retention_ms is not None and (facts.future or facts.max_timestamps)
-    future = _future_records(facts, cluster) if may_have_future else {}
-    if future:
+    if future := _future_records(facts, cluster):
         yield _future_finding(facts, cluster, future)
     if facts.overdue:
         yield from _find_expired(facts, cluster, config, future)
@@ -45,6 +43,12 @@ def find_retention_problems(facts: TopicFacts, cluster: ClusterFacts) -> Iterato
     if not (facts.is_managed or config.is_tiered):
         yield from _find_size_limit(facts, cluster.sizes, config)
         yield from _find_growth(facts, cluster, config)
+
+
+def _find_future_records(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
+    """Yield only the finding for future timestamps, which holds even if other searches failed."""
+    if facts.starts and (future := _future_records(facts, cluster)):
+        yield _future_finding(facts, cluster, future)
 
 
 def needs_growth(facts: TopicFacts) -> bool:
@@ -96,6 +100,12 @@ def _future_records(facts: TopicFacts, cluster: ClusterFacts) -> dict[int, Offse
 
     A search does not find a record below the log start offset, but its segment still has that timestamp.
     """
+    if (
+        facts.config is None
+        or facts.config.retention_ms is None
+        or not (facts.future or facts.max_timestamps)
+    ):
+        return {}
     deleted = {
         index: OffsetAndTimestamp(-1, timestamp_ms)
         for index, timestamp_ms in facts.max_timestamps.items()

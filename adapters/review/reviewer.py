@@ -34,7 +34,7 @@ from ktui.adapters.review.model import (
 )
 from ktui.adapters.review.names import is_managed
 from ktui.adapters.review.offsets import OffsetReader
-from ktui.adapters.review.retention import find_retention_problems
+from ktui.adapters.review.retention import _find_future_records, find_retention_problems
 from ktui.adapters.review.skew import find_skew
 from ktui.adapters.review.skew_causes import with_skew_causes
 from ktui.adapters.review.storage import check_hidden_topics, read_configs, read_sizes
@@ -161,9 +161,8 @@ def judge_topics(topics: Iterable[TopicFacts], cluster: ClusterFacts) -> Steps[l
     findings: list[Finding] = []
     pace = StepTimer()
     for facts in topics:
-        if facts.error is None:
-            for rule in _RULES:
-                findings += rule(facts, cluster)
+        for rule in _RULES if facts.error is None else (_find_future_records,):
+            findings += rule(facts, cluster)
         if (reason := facts.error or facts.config_error) is not None:
             footprint = facts.footprint(cluster.sizes)
             findings.append(

@@ -27,7 +27,7 @@ def is_idle(facts: TopicFacts, cluster: ClusterFacts) -> bool:
     """Return whether the topic holds records, but has received none within the idle time."""
     if not facts.starts or facts.has_grown or facts.windows.get(cluster.idle_ms) != {}:
         return False
-    # A search stops at the first segment that matches, even if the matching record is below the log start offset.
+    # A record that has since been deleted is a write too.
     return max(facts.max_timestamps.values(), default=0) < cluster.now_ms - cluster.idle_ms
 
 

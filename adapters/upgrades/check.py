@@ -10,11 +10,12 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import NoRecord, UntimedRecordsError
 from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
@@ -22,6 +23,7 @@ from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.topic_settings import fetch_topic_overrides
 from ktui.adapters.client.requests.update_features import update_features
+from ktui.adapters.client.types import OffsetAndTimestamp
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
 from ktui.adapters.rates.sampling.broker_counters import MetricsEndpoint
@@ -182,13 +184,13 @@ class UpgradeCheck:
         ]
         self._progress(f"checking the timestamps of {len(partitions):,} partitions")
         limit_ms = round(time.time() * 1000) + _FUTURE_LIMIT_MS
-        offsets = await self._client.list_offsets(partitions, limit_ms, LeaderMap(facts.snapshot.topics))
+        lookup = TimeLookup.for_topics(self._client, list(facts.snapshot.topics), is_exact=False)
         ahead: Counter[str] = Counter()
-        for (topic, _), offset in offsets.items():
-            if isinstance(offset, AdapterError):
-                facts = _with_topic_error(facts, Evidence.TIMESTAMPS, topic, offset)
-            elif offset >= 0:
+        for (topic, _), result in (await lookup.find(partitions, limit_ms)).items():
+            if isinstance(result, OffsetAndTimestamp):
                 ahead[topic] += 1
+            elif not isinstance(result, NoRecord | UntimedRecordsError):
+                facts = _with_topic_error(facts, Evidence.TIMESTAMPS, topic, result)
         return replace(facts, future_timestamps=ahead)
 
     async def _read_request_metrics(self, facts: UpgradeFacts) -> UpgradeFacts:

@@ -1,9 +1,8 @@
-"""Reads records and timestamps from partition leaders to plan an offset reset."""
+"""Reads records from partition leaders to plan an offset reset."""
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from collections.abc import Callable, Mapping
 from datetime import tzinfo
 from typing import Final
@@ -11,13 +10,11 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import format_group_partition
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.client.client import all_values
-from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import NotSupportedError, RequestError
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -26,8 +23,6 @@ from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
 
 _MAX_PREVIEWED_PARTITIONS: Final = 50
-_MAX_CHECKED_PARTITIONS: Final = 10
-"""The number of partitions checked for timestamps. A sample is enough, because one producer writes to all of them."""
 _MAX_KEY_LENGTH: Final = 40
 _FETCH_BYTES: Final = 1 << 16
 _MAX_READS: Final = 50
@@ -76,44 +71,6 @@ async def preview_next_records(
         for key, record in zip(keys, records, strict=True)
         if record is not UNKNOWN and record is not None
     }
-
-
-async def require_timestamps(
-    admin: AdminClient,
-    topics: Mapping[str, TopicDescription],
-    starts: Mapping[TopicPartition, int],
-    ends: Mapping[TopicPartition, int],
-    undone: str,
-) -> None:
-    """Raise RequestError unless the records in a sample of the partitions are known to have timestamps.
-
-    Old clients write records without timestamps, and a lookup by time never finds those.
-    """
-    keys = [key for key, offset in starts.items() if offset < ends[key]][:_MAX_CHECKED_PARTITIONS]
-    results = await asyncio.gather(
-        *(best_effort(_has_timestamps(admin, topics[key[0]], key[1], starts[key], ends[key])) for key in keys)
-    )
-    for key, has_timestamps in zip(keys, results, strict=True):
-        if has_timestamps is True:
-            continue
-        problem = "could not be checked for timestamps" if has_timestamps is UNKNOWN else "have no timestamps"
-        text = f"{undone}: the records in {format_group_partition(key)} {problem}. Specify an offset instead."
-        raise RequestError(ErrorCode.INVALID_TIMESTAMP, error_code_name(ErrorCode.INVALID_TIMESTAMP), text)
-
-
-async def _has_timestamps(
-    admin: AdminClient, topic: TopicDescription, index: int, first: int, end: int
-) -> bool:
-    """Return whether a partition's records have timestamps.
-
-    If the leader reports no maximum timestamp, this reads the first record, which requires Read.
-    """
-    results = await admin.client.max_timestamps([(topic.name, index)], LeaderMap([topic]))
-    with contextlib.suppress(NotSupportedError):
-        if all_values(results)[topic.name, index] is not None:
-            return True
-    record = await read_next_record(admin, topic, index, first, end)
-    return record is None or record.timestamp >= 0
 
 
 def summarize_record(record: Record, masks: Masks, zone: tzinfo | None) -> str:

@@ -7,6 +7,7 @@ from dataclasses import field, replace
 from datetime import UTC, tzinfo
 from typing import Final
 
+from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     Change,
@@ -17,7 +18,6 @@ from ktui.adapters.changes.change import (
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence
-from ktui.adapters.changes.groups.partition_reads import require_timestamps
 from ktui.adapters.changes.groups.readers import read_unread_warnings
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
@@ -53,7 +53,6 @@ from ktui.adapters.parsing.fields import Field, OneOf, Values, parse_whole_numbe
 from ktui.adapters.parsing.timestamps import format_timestamp_ms, future_time_warning, iso_utc
 from ktui.frozen import frozen
 
-_UNKNOWN_OFFSET: Final = -1
 _MAX_PLAN_LINES: Final = 200
 
 
@@ -159,11 +158,6 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         if change.offset is not None:
             last = (end for _, _, end in bounds.values())
             reject_timestamp_offset(change.offset, last, f"{change.topic} was not changed", "--before")
-        if change.time_ms is not None:
-            emptied = {(topic.name, i): bound for i, bound in bounds.items() if bound[1] == bound[2]}
-            firsts, lasts = ({key: bound[position] for key, bound in emptied.items()} for position in (0, 2))
-            prefix = f"{change.topic} was not changed"
-            await require_timestamps(context.admin, {topic.name: topic}, firsts, lasts, prefix)
         before = {i: cutoff for i, (first, cutoff, end) in bounds.items() if cutoff > first}
         overrides = unknown_to_none(await best_effort(context.admin.overrides(change.topic))) or {}
         policy = overrides.get("cleanup.policy", "")
@@ -286,13 +280,12 @@ async def _read_bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDe
     ranges = all_values(await admin.client.offset_ranges(partitions, leaders))
     at_time: Mapping[TopicPartition, int] = {}
     if change.time_ms is not None:
-        at_time = all_values(await admin.client.list_offsets(partitions, change.time_ms, leaders))
+        undone = f"{change.topic} was not changed"
+        at_time = await require_offsets_at_time(admin.client, [topic], ranges, change.time_ms, undone)
     bounds: _Bounds = {}
     for key in sorted(ranges):
         first, end = ranges[key].first, ranges[key].end
         cutoff = change.offset if change.offset is not None else at_time[key]
-        # No record is at or after the timestamp, so all of them are deleted.
-        cutoff = end if cutoff == _UNKNOWN_OFFSET else cutoff
         bounds[key[1]] = (first, min(max(cutoff, first), end), end)
     return bounds
 

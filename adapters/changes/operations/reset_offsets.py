@@ -7,6 +7,7 @@ from dataclasses import asdict, replace
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.groups.coordinators import (
@@ -25,7 +26,6 @@ from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
 from ktui.adapters.changes.groups.partition_reads import (
     preview_next_records,
     record_to_skip,
-    require_timestamps,
     summarize_record,
 )
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
@@ -60,7 +60,6 @@ from ktui.adapters.parsing.timestamps import future_time_warning, iso_utc
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
-_NOT_FOUND: Final = -1
 """The offset that ListOffsets returns for a timestamp after the last record."""
 _MAX_PLAN_LINES: Final = 200
 _UNDO: Final = "Restore the previous offsets with --to-offset. The plan and the audit log list those offsets."
@@ -299,9 +298,8 @@ async def _compute_target_offsets(
     first, end = {key: ranges[key].first for key in keys}, {key: ranges[key].end for key in keys}
     at_time: Mapping[TopicPartition, int] = {}
     if change.aim is ResetTarget.TIME:
-        at_time = all_values(await client.list_offsets(keys, change.value, leaders))
-    not_found = {key: first[key] for key, offset in at_time.items() if offset == _NOT_FOUND}
-    await require_timestamps(admin, topics, not_found, end, f"{change.group} was not changed")
+        undone = f"{change.group} was not changed"
+        at_time = await require_offsets_at_time(client, list(topics.values()), ranges, change.value, undone)
     skipped: dict[TopicPartition, Record] = {}
     if change.aim is ResetTarget.SKIP:
         for key in keys:
@@ -318,7 +316,7 @@ async def _compute_target_offsets(
             case ResetTarget.OFFSET:
                 wanted = change.value
             case ResetTarget.TIME:
-                wanted = end[key] if at_time[key] == _NOT_FOUND else at_time[key]
+                wanted = at_time[key]
             case ResetTarget.SHIFT:
                 wanted = offsets.get(key, first[key]) + change.value
             case ResetTarget.SKIP:

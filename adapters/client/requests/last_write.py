@@ -2,46 +2,26 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from datetime import timedelta
-from typing import Any, Final
 
-from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import error_for_code
-from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import RequestError
-
-_MAX_TIMESTAMP: Final = -3
-_FIRST_VERSION: Final = 7
+from ktui.adapters.client.requests.offsets.search import search_offsets
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
+from ktui.adapters.client.types import OffsetSearch, TopicPartition
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
 
 
 async def max_timestamps(
     link: Link, partitions: Mapping[str, Sequence[int]]
-) -> dict[TopicPartition, int | RequestError | None]:
-    """Return each timestamp in ms, or None if no record on the leader's disk has one."""
-    request = {
-        "replica_id": -1,
-        "isolation_level": 0,
-        "topics": [
-            {
-                "name": topic,
-                "partitions": [{"partition_index": index, "timestamp": _MAX_TIMESTAMP} for index in indexes],
-            }
-            for topic, indexes in partitions.items()
-        ],
-        "timeout": timedelta(seconds=5),
-    }
-    response = await exchange(link, ApiKey.LIST_OFFSETS, request, lowest=_FIRST_VERSION)
-    return {
-        (topic.name, partition.partition_index): _parse_timestamp(topic.name, partition)
-        for topic in response.topics
-        for partition in topic.partitions
-    }
-
-
-def _parse_timestamp(topic: str, partition: Any) -> int | RequestError | None:
-    """Return the timestamp or error in a partition's response entry, or None if it has no timestamp."""
-    if partition.error_code:
-        return error_for_code(partition.error_code, needs=f"Describe on topic {topic}")
-    return int(partition.timestamp) if partition.offset >= 0 and partition.timestamp >= 0 else None
+) -> dict[TopicPartition, int | AdapterError | None]:
+    """Return each timestamp in ms, or None if no record on the leader's disk has one. Raises NotSupportedError."""
+    found, errors = search = OffsetSearch(defaultdict(dict), {})
+    await search_offsets(link, partitions, MAX_TIMESTAMP, search)
+    if isinstance(error := next(iter(errors.values()), None), NotSupportedError):
+        raise error
+    results: dict[TopicPartition, int | AdapterError | None] = {}
+    for topic, indexes in partitions.items():
+        timestamps = {index: one.timestamp_ms for index, one in found[topic].items() if one.timestamp_ms >= 0}
+        results |= {(topic, index): errors.get((topic, index), timestamps.get(index)) for index in indexes}
+    return results

@@ -10,20 +10,16 @@ from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
+from ktui.adapters.client.requests.offsets.wire import DEBUGGING_REPLICA, EARLIEST_LOCAL, FIRST_VERSIONS
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import RequestError
 
 _NO_REPLICA: Final = -1
 """The replica ID of consumers. A broker's ID would get a different response."""
-_DEBUGGING_REPLICA: Final = -2
-"""The replica ID for which any replica responds from its own log, even if the partition has no leader."""
 _READ_UNCOMMITTED: Final = 0
 _READ_COMMITTED: Final = 1
 _REMOTE_TIMEOUT: Final = timedelta(seconds=10)
 """The timeout for offsets that must be looked up in tiered storage (version 10)."""
-_EARLIEST_LOCAL: Final = -4
-_TIERED_STORAGE_VERSION: Final = 8
-"""The first version with `_EARLIEST_LOCAL` (KIP-405). Older brokers have no tiered storage."""
 
 _PARTITIONS_PER_REQUEST: Final = 1_000
 """The maximum partitions per request, because a response is decoded without yielding to the event loop."""
@@ -39,8 +35,8 @@ async def list_offsets(
 ) -> dict[str, dict[int, int | RequestError]]:
     """Return an offset or an error by topic and partition index. Partitions that this broker does not lead fail.
 
-    If `at` is a timestamp in ms, the result is the first offset at or after it, or -1 if there is none. With
-    `reads_committed`, the latest offset is the last stable offset.
+    If `at` is a timestamp in ms, the result is the first offset at or after it, or -1 if the broker found none.
+    With `reads_committed`, the latest offset is the last stable offset.
     """
     request = {
         "replica_id": replica_id,
@@ -69,7 +65,7 @@ async def replica_end_offsets(
     """Return the log end offset of each of this broker's replicas, or an error. The broker need not be the leader."""
     results: dict[int, int | RequestError] = {}
     for piece in chunk_partitions({topic: indexes}, _PARTITIONS_PER_REQUEST):
-        response = await list_offsets(link, dict(piece), OffsetSpec.LATEST, replica_id=_DEBUGGING_REPLICA)
+        response = await list_offsets(link, dict(piece), OffsetSpec.LATEST, replica_id=DEBUGGING_REPLICA)
         results |= response.get(topic, {})
     return results
 
@@ -83,12 +79,12 @@ async def local_partitions(link: Link, topic: str, offsets: Mapping[int, int]) -
 async def local_topic_partitions(link: Link, offsets: Mapping[tuple[str, int], int]) -> set[tuple[str, int]]:
     """Return what `local_partitions` does, for partitions of several topics."""
     supported = (await link.versions()).get(ApiKey.LIST_OFFSETS)
-    if supported is not None and supported.highest < _TIERED_STORAGE_VERSION:
+    if supported is not None and supported.highest < FIRST_VERSIONS[EARLIEST_LOCAL]:
         return set(offsets)
     by_topic: dict[str, list[int]] = {}
     for topic, partition in offsets:
         by_topic.setdefault(topic, []).append(partition)
-    starts = await known_offsets(link, by_topic, _EARLIEST_LOCAL)
+    starts = await known_offsets(link, by_topic, EARLIEST_LOCAL)
     return {key for key, start in starts.items() if 0 <= start <= offsets[key]}
 
 

@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import NoRecord
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.list_offsets import known_offsets
-from ktui.adapters.client.types import OffsetSpec, TopicPartition
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec, TopicPartition
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.log_offsets import Parts
 
 LOOKBACK_S: Final = (320, 160, 80, 40, 20, 10, 5)
 """The times at which past end offsets are looked up, in seconds before now."""
-_NO_LATER_RECORD: Final = -1
 
 
 class PartitionBounds(NamedTuple):
@@ -45,15 +46,17 @@ async def fetch_past_ends(
 ) -> dict[TopicPartition, list[OffsetMove]]:
     """Fetch each partition's end offsets at the `LOOKBACK_S` times, using record timestamps. Raises AdapterError.
 
-    Times that may precede the oldest retained record are omitted.
+    Times that may precede the oldest retained record, or whose lookup is inconclusive, are omitted.
     """
     found: dict[TopicPartition, list[OffsetMove]] = {}
+    lookup = TimeLookup.for_link(link)
+    keys = [(topic, index) for topic, indexes in parts.items() for index in indexes]
     for back_s in LOOKBACK_S:
         at = now - back_s
-        for key, offset in (await known_offsets(link, parts, round(at * 1000))).items():
+        for key, result in (await lookup.find(keys, round(at * 1000))).items():
             start, end, _ = known[key]
-            if offset == _NO_LATER_RECORD or offset > start or not start:
-                found.setdefault(key, []).append(
-                    OffsetMove(at, end if offset == _NO_LATER_RECORD else offset)
-                )
+            if isinstance(result, NoRecord):
+                found.setdefault(key, []).append(OffsetMove(at, end))
+            elif isinstance(result, OffsetAndTimestamp) and (result.offset > start or not start):
+                found.setdefault(key, []).append(OffsetMove(at, result.offset))
     return found

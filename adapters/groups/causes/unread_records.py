@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import NoRecord
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import AdapterError
@@ -56,10 +58,13 @@ async def _read_from(reader: PartitionReader, partition: int, offset: int) -> Ne
 
 async def read_next_since(reader: PartitionReader, partition: int, since: float) -> NextRecordResult:
     """Return the first record with this timestamp, in seconds, or a later one. Raises AdapterError."""
-    offset = (await reader.list_offsets([partition], round(since * 1000)))[partition]
-    if isinstance(offset, AdapterError):
-        raise offset
-    return NextRecordResult(None) if offset < 0 else await read_next(reader, partition, offset)
+    key = reader.topic.name, partition
+    first = (await TimeLookup.for_reader(reader).find([key], round(since * 1000)))[key]
+    if isinstance(first, AdapterError):
+        raise first
+    if isinstance(first, NoRecord):
+        return NextRecordResult(None)
+    return await read_next(reader, partition, first.offset)
 
 
 def _most_frequent_key(records: Sequence[Record]) -> HotKey | None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final, TypeVar
 
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, KnownResult, NoRecord
 from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.leaders import LeaderMap
@@ -23,20 +25,22 @@ _RESPONSE_TIMEOUT_S: Final = 5.0
 class PastEnds:
     """A cache of the end offsets that partitions had at past times.
 
-    Each timestamp costs at most one request to each leader, which omits idle partitions. The offsets of failed
-    leaders stay unknown.
+    A timestamp normally costs one request to each leader, which omits idle partitions. The offsets of failed leaders
+    and inconclusive lookups stay unknown.
     """
 
     def __init__(self, pool: BrokerPool, topics: TopicMap, keys: Iterable[TopicPartition]) -> None:
         self._client = KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S)
         wanted = set(keys)
-        self._leaders = LeaderMap(filter(None, map(topics.get, {name for name, _ in wanted})))
+        own = list(filter(None, map(topics.get, {name for name, _ in wanted})))
+        self._leaders = LeaderMap(own)
+        self._lookup = TimeLookup.for_topics(self._client, own, self._leaders, is_exact=False)
         self._partitions = sorted(key for key in wanted if self._leaders.leader(key) != NO_LEADER)
         self._indexes: dict[TopicPartition, TimeIndex] = {}
         self._found: dict[int, dict[TopicPartition, int]] = {}
         self._errors: dict[int, str] = {}
         self.asked = 0
-        """The number of lookups so far (partitions times timestamps). Each may make a broker read from disk."""
+        """The number of times looked up so far, summed over the partitions. Each may make a broker read from disk."""
 
     @property
     def errors(self) -> Sequence[str]:
@@ -73,7 +77,7 @@ class PastEnds:
         # A partition that fails is not queried again in this call, so a silent broker costs one timeout.
         partitions = [key for key in partitions if key in self._indexes]
         for at_ms in wanted:
-            await self._look_up(
+            failed = await self._look_up(
                 [key for key in partitions if self._indexes[key].offset_at(at_ms) is None], at_ms
             )
             ends = {
@@ -82,17 +86,18 @@ class PastEnds:
             self._found[at_ms] = {
                 key: end for key, end in ends.items() if not self._indexes[key].follows_deletion(end)
             }
-            partitions = list(ends)
+            partitions = [key for key in partitions if key not in failed]
 
-    async def _look_up(self, keys: Sequence[TopicPartition], at_ms: int) -> None:
-        """Add the first record at or after a time to the index of each partition that responds."""
+    async def _look_up(self, keys: Sequence[TopicPartition], at_ms: int) -> set[TopicPartition]:
+        """Add the first record at or after a time to each partition's index, and return the partitions that failed."""
         self.asked += len(keys)
-        by_topic: dict[str, list[int]] = {}
-        for topic, partition in keys:
-            by_topic.setdefault(topic, []).append(partition)
-        found, errors = await self._client.search_offsets(by_topic, at_ms, self._leaders)
-        for key in self._collect_values({key: errors.get(key) for key in keys}):
-            self._indexes[key].add(at_ms, found[key[0]].get(key[1]))
+        results = await self._lookup.find(keys, at_ms)
+        known: dict[TopicPartition, KnownResult] = self._collect_values(results)
+        for key, result in known.items():
+            self._indexes[key].add(at_ms, None if isinstance(result, NoRecord) else result)
+        return {
+            key for key in results.keys() - known if not isinstance(results[key], InconclusiveLookupError)
+        }
 
     def _collect_values(self, results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
         """Return the successful results, and record the errors of the leaders that failed."""

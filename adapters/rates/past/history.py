@@ -14,7 +14,7 @@ from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.reader import Fetcher, PartitionReader
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER
@@ -63,7 +63,9 @@ class TrafficQuery:
     boundaries: Sequence[int]
     """At least two ascending times, of which the last is the present."""
     is_automatic: bool = False
-    """Whether the user did not request this. It then has a budget, and skips tiered topics and slow brokers."""
+    """Whether the user did not request this. It then has a budget, fetches no records, and skips tiered topics
+    and slow brokers.
+    """
     skipped_brokers: Collection[int] = ()
     active_topics: Collection[str] = ()
     """The topics that live samples show to be receiving records now."""
@@ -112,11 +114,11 @@ class TrafficHistory:
             key: search for key, search in searches.items() if key[0] in local or not query.is_automatic
         }
         leaders = LeaderMap(query.topics)
-        await self._search_leaders(query, wanted, leaders)
+        await self._search_leaders(query, wanted, leaders, local)
         if failed := {key: leaders.leader(key) for key, search in wanted.items() if search.error}:
             await self._client.refresh_leaders(leaders, {topic for topic, _ in failed})
             moved = {key: wanted[key] for key, leader in failed.items() if leaders.leader(key) != leader}
-            await self._search_leaders(query, moved, leaders)
+            await self._search_leaders(query, moved, leaders, local)
         _compare_with_live(query, searches)
         if not query.is_automatic:
             await self._check_ordering(query, searches, local)
@@ -150,7 +152,9 @@ class TrafficHistory:
             search.doubts = doubts[name]
         return local
 
-    async def _search_leaders(self, query: TrafficQuery, searches: Searches, leaders: LeaderMap) -> None:
+    async def _search_leaders(
+        self, query: TrafficQuery, searches: Searches, leaders: LeaderMap, local: Collection[str]
+    ) -> None:
         """Search all leaders side by side, so that a slow one delays only its own partitions."""
         shares: defaultdict[int, dict[TopicPartition, PartitionSearch]] = defaultdict(dict)
         for key, search in searches.items():
@@ -161,13 +165,14 @@ class TrafficHistory:
                 search.error = f"broker {leader} is not responding"
             else:
                 shares[leader][key] = search
+        fetcher = None if query.is_automatic else Fetcher(self._client, query.topics, read_committed=False)
         workers = []
         for leader, share in shares.items():
             broker = self._brokers.setdefault(
                 leader, PacedBroker(self._pool, leader, self._timeout_s, self._is_diagnosed_slow)
             )
             allowance = self._automatic_left * len(share) // len(searches) if query.is_automatic else None
-            workers.append(LeaderSearch(broker, share, self._cache, allowance))
+            workers.append(LeaderSearch(broker, share, self._cache, allowance, fetcher, local))
         try:
             async with asyncio.TaskGroup() as tasks:
                 for worker in workers:

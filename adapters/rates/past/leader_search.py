@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from functools import partial
 from typing import Final
 
-from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec, TopicPartition
-from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, NoRecord, TimeResult
+from ktui.adapters.client.reader import Fetcher
+from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicPartition
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
 from ktui.adapters.rates.past.counting import CLOCK_TOLERANCE_MS, PartitionSearch
 from ktui.adapters.rates.past.model import Doubt
 from ktui.adapters.rates.past.pacing import PacedBroker
@@ -18,6 +23,10 @@ _WATCH_S: Final = 0.5
 """How long logs that seem idle are watched for records that arrive with old timestamps."""
 _RESERVED_SHARE: Final = 0.05
 """The part of an allowance that is kept for checking those records."""
+
+
+class _AllowanceSpentError(NoResponseError):
+    """An automatic search has no lookups left for a partition. Its counts are merely coarser or missing."""
 
 
 def search_order(boundaries: Sequence[int]) -> list[int]:
@@ -43,12 +52,17 @@ class LeaderSearch:
         searches: Mapping[TopicPartition, PartitionSearch],
         cache: dict[TopicPartition, TimeIndex],
         allowance: int | None,
+        fetcher: Fetcher | None = None,
+        local_topics: Collection[str] = (),
     ) -> None:
+        """`fetcher` reads the records that an inconclusive lookup needs. `local_topics` are known not to be tiered."""
         self.lookups = 0
         self._broker = broker
         self._searches = searches
         self._cache = cache
         self._allowance = allowance
+        self._new_lookup = partial(TimeLookup, self._send, is_exact=False, local_topics=local_topics)
+        self._fetcher = fetcher
         self._indexes: dict[TopicPartition, TimeIndex] = {}
         """The partitions that have not failed."""
 
@@ -57,14 +71,15 @@ class LeaderSearch:
         try:
             await self._read_ranges()
             watched_until = time.monotonic() + _WATCH_S
+            lookup = self._new_lookup(self._fetcher)
             for at_ms in search_order(boundaries):
                 wanted = [key for key, index in self._indexes.items() if index.offset_at(at_ms) is None]
-                if self._allowance is not None and (
-                    self.lookups + len(wanted) > (1 - _RESERVED_SHARE) * self._allowance
-                ):
-                    break
-                async for key, found in self._look_up(wanted, at_ms):
-                    self._indexes[key].add(at_ms, found)
+                if self._allowance is not None:
+                    cost = sum(not lookup.is_settled(key, at_ms) for key in wanted)
+                    if self.lookups + cost > (1 - _RESERVED_SHARE) * self._allowance:
+                        break
+                for key, result in (await lookup.find(wanted, at_ms)).items():
+                    self._store(key, at_ms, result)
                 for search in self._searches.values():
                     search.searched += 1
                 await asyncio.sleep(0)
@@ -95,30 +110,54 @@ class LeaderSearch:
             await asyncio.sleep(watched_until - time.monotonic())
         ends = await self._offsets(idle, OffsetSpec.LATEST)
         grown = [key for key, end in ends.items() if end > self._indexes[key].end]
-        if self._allowance is not None:
-            del grown[self._allowance - self.lookups :]
-        async for key, found in self._look_up(grown, recent_ms):
-            if found is None:
+        for key, result in (await self._new_lookup(None).find(grown, recent_ms)).items():
+            if isinstance(result, NoRecord):
                 self._searches[key].doubts |= Doubt.OLD_TIMESTAMPS
 
-    async def _offsets(self, keys: Sequence[TopicPartition], at: OffsetSpec) -> dict[TopicPartition, int]:
-        return {key: found.offset async for key, found in self._look_up(keys, at) if found is not None}
+    def _store(self, key: TopicPartition, at_ms: int, result: TimeResult) -> None:
+        """Add the result of a lookup to the partition's index. An inconclusive one does not rule out other times."""
+        if isinstance(result, InconclusiveLookupError):
+            self._searches[key].error = str(result)
+        elif not isinstance(result, AdapterError):
+            self._indexes[key].add(at_ms, None if isinstance(result, NoRecord) else result)
+        elif not isinstance(result, _AllowanceSpentError):
+            self._fail(key, result)
 
-    async def _look_up(
-        self, keys: Sequence[TopicPartition], at: int
-    ) -> AsyncIterator[tuple[TopicPartition, OffsetAndTimestamp | None]]:
-        """Yield each partition's result, and drop the partitions that fail. Raises AdapterError."""
+    def _fail(self, key: TopicPartition, error: AdapterError) -> None:
+        self._searches[key].error = f"broker {self._broker.id}: {error}"
+        self._indexes.pop(key, None)
+
+    async def _offsets(self, keys: Sequence[TopicPartition], at: OffsetSpec) -> dict[TopicPartition, int]:
+        """Return the earliest or latest offsets, and drop the partitions that fail. Raises AdapterError."""
+        found, errors = await self._send_in_batches(keys, at)
+        for key, error in errors.items():
+            self._fail(key, error)
+        return {key: found[key[0]][key[1]].offset for key in keys if key not in errors}
+
+    async def _send(self, partitions: Mapping[str, Iterable[int]], at: Timestamps) -> OffsetSearch:
+        return await self._send_in_batches([(name, n) for name, own in partitions.items() for n in own], at)
+
+    async def _send_in_batches(self, keys: Sequence[TopicPartition], at: Timestamps) -> OffsetSearch:
+        """Send ListOffsets at the broker's pace and within the allowance. Raises AdapterError."""
+        search = OffsetSearch(defaultdict(dict), {})
+        # A broker serves the earliest and latest offsets from memory.
+        is_free = isinstance(at, OffsetSpec)
         while keys:
             if self._allowance is not None and self._broker.is_slow:
                 raise NoResponseError("skipped because it responds slowly")
-            # A broker serves the earliest and latest offsets from memory.
-            size = len(keys) if isinstance(at, OffsetSpec) else self._broker.batch_size
+            size = len(keys) if is_free else self._broker.batch_size
+            if self._allowance is not None and not is_free:
+                size = min(size, self._allowance - self.lookups)
+            if size <= 0:
+                search.errors.update(dict.fromkeys(keys, _AllowanceSpentError()))
+                break
             batch, keys = keys[:size], keys[size:]
-            self.lookups += 0 if isinstance(at, OffsetSpec) else len(batch)
+            self.lookups += 0 if is_free else len(batch)
             found, errors = await self._broker.search(batch, at)
-            for key in batch:
-                if key in errors:
-                    self._searches[key].error = f"broker {self._broker.id}: {errors[key]}"
-                    self._indexes.pop(key, None)
-                else:
-                    yield key, found[key[0]].get(key[1])
+            self.lookups -= sum(
+                isinstance(error, NotSupportedError) for error in errors.values()
+            )  # Never sent.
+            search.errors.update(errors)
+            for topic, records in found.items():
+                search.found[topic] |= records
+        return search

@@ -12,7 +12,7 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.offsets.search import search_offsets
-from ktui.adapters.client.types import OffsetSearch, OffsetSpec, TopicPartition
+from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicPartition
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import AdapterError
 
@@ -55,7 +55,7 @@ class PacedBroker:
             or self._is_diagnosed_slow(self.id)
         )
 
-    async def search(self, partitions: Sequence[TopicPartition], at: int) -> OffsetSearch:
+    async def search(self, partitions: Sequence[TopicPartition], at: Timestamps) -> OffsetSearch:
         """Look up a timestamp or an `OffsetSpec`, after any pause. Raises AdapterError."""
         # The broker keeps working on a request whose caller was cancelled.
         if self._request is not None and not self._request.done():
@@ -68,7 +68,9 @@ class PacedBroker:
             raise result
         return result
 
-    async def _send(self, partitions: Sequence[TopicPartition], at: int) -> OffsetSearch | AdapterError:
+    async def _send(
+        self, partitions: Sequence[TopicPartition], at: Timestamps
+    ) -> OffsetSearch | AdapterError:
         by_topic: defaultdict[str, list[int]] = defaultdict(list)
         for topic, index in partitions:
             by_topic[topic].append(index)

@@ -36,7 +36,10 @@ class TimeIndex:
         return self
 
     def add(self, at_ms: int, found: OffsetAndTimestamp | None) -> None:
-        """Store the result of a lookup. Records that arrived after `end` was read are left for the next range."""
+        """Store the result of a lookup, which is None only with evidence that no record is that recent.
+
+        Records that arrived after `end` was read are left for the next range.
+        """
         if found is None or found.offset >= self.end:
             self._idle_since = min(self._idle_since, at_ms)
             return

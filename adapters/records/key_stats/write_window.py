@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
 from typing import Final, NamedTuple
 
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
 from ktui.adapters.client.reader import PartitionReader, ReadableRange
+from ktui.adapters.client.types import OffsetAndTimestamp
 from ktui.adapters.common.errors import AdapterError
 
 WINDOWS_S: Final = (3_600.0, 86_400.0, 7 * 86_400.0)
 MIN_RECORDS_PER_PARTITION: Final = 100
 """The mean number of records below which chance alone makes partitions look skewed."""
 _CLOCK_TOLERANCE_S: Final = 600.0
+_OffsetsSince = Callable[[Sequence[int], float], Awaitable[dict[int, int] | None]]
 
 
 class WriteWindow(NamedTuple):
@@ -51,20 +55,25 @@ async def find_write_window(reader: PartitionReader, now: float, windows_s: Sequ
     filled = [partition for partition, offsets in retained.written.items() if offsets]
     if not filled or retained.total < enough:
         return retained
+    offsets_since = partial(_offsets_since, TimeLookup.for_reader(reader, is_exact=False), reader.topic.name)
     # Every window would start at a record with a future timestamp, however long ago it was written.
-    if await _offsets_since(reader, filled, now + _CLOCK_TOLERANCE_S) != {}:
+    if await offsets_since(filled, now + _CLOCK_TOLERANCE_S) != {}:
         return retained
     for seconds in windows_s:
-        starts = await _offsets_since(reader, filled, now - seconds)
+        starts = await offsets_since(filled, now - seconds)
         if starts is None:
             break
         if (window := _window(seconds, starts, logs, errors)).total >= enough:
-            return await _without_trimmed(reader, window, logs, now)
-    return await _without_trimmed(reader, retained, logs, now)
+            return await _without_trimmed(reader, offsets_since, window, logs, now)
+    return await _without_trimmed(reader, offsets_since, retained, logs, now)
 
 
 async def _without_trimmed(
-    reader: PartitionReader, window: WriteWindow, logs: Mapping[int, ReadableRange], now: float
+    reader: PartitionReader,
+    offsets_since: _OffsetsSince,
+    window: WriteWindow,
+    logs: Mapping[int, ReadableRange],
+    now: float,
 ) -> WriteWindow:
     """Return the part of a window that no partition has lost records of, if that has enough records."""
     if not window.trimmed or len(logs) == 1:
@@ -73,19 +82,19 @@ async def _without_trimmed(
     if len(oldest) < len(window.trimmed):
         return window
     since = (max(oldest.values()) + 1) / 1000  # Deleted records may share the first one's millisecond.
-    starts = await _offsets_since(reader, list(logs), since)
+    starts = await offsets_since(list(logs), since)
     shorter = _window(max(1, math.ceil(now - since)), starts or {}, logs, window.errors)
     return shorter if shorter.total >= MIN_RECORDS_PER_PARTITION * len(logs) else window
 
 
 async def _offsets_since(
-    reader: PartitionReader, partitions: Sequence[int], since: float
+    lookup: TimeLookup, topic: str, partitions: Sequence[int], since: float
 ) -> dict[int, int] | None:
     """Return the first offset since a time for the partitions that have one, or None if any lookup fails."""
-    results = await reader.list_offsets(partitions, max(0, round(since * 1000)))
+    results = await lookup.find([(topic, index) for index in partitions], round(since * 1000))
     if any(isinstance(result, AdapterError) for result in results.values()):
         return None
-    return {index: offset for index, offset in results.items() if isinstance(offset, int) and offset >= 0}
+    return {key[1]: one.offset for key, one in results.items() if isinstance(one, OffsetAndTimestamp)}
 
 
 def _window(

@@ -6,14 +6,20 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
-from ktui.adapters.client.client import NO_SUCH_TOPIC
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import TimeResult
+from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
 from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol import error_codes
+from ktui.adapters.client.reader import Fetcher
 from ktui.adapters.client.requests.list_offsets import list_offsets, local_partitions
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.client.types import OffsetSpec, TopicDescription
+from ktui.adapters.client.requests.offsets.search import search_offsets
+from ktui.adapters.client.types import OffsetSearch, OffsetSpec, Timestamps, TopicDescription
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, RequestError, WrongClusterError
@@ -65,16 +71,39 @@ class TopicLookup:
         lane: Lane = Lane.READ,
     ) -> dict[int, int | AdapterError]:
         """Return the offset at `at`, or an error, for each partition. `leaders` maps partitions to their leaders."""
-        by_leader: defaultdict[int, list[int]] = defaultdict(list)
-        for partition, leader in leaders.items():
-            by_leader[leader].append(partition)
         responses = await asyncio.gather(
             *(
                 self._list_leader_offsets(leader, indexes, at, reads_committed, lane)
-                for leader, indexes in by_leader.items()
+                for leader, indexes in _by_leader(leaders, leaders).items()
             )
         )
         return {partition: offset for response in responses for partition, offset in response.items()}
+
+    async def _records_at_time(
+        self, leaders: Mapping[int, int], at_ms: int, topic_id: bytes | None, lane: Lane
+    ) -> dict[int, TimeResult]:
+        """Return the result of a lookup by time for each partition. `leaders` maps partitions to their leaders."""
+
+        async def search(partitions: Mapping[str, Iterable[int]], at: Timestamps) -> OffsetSearch:
+            result = OffsetSearch(defaultdict(dict), {})
+
+            async def send(leader: int, indexes: list[int]) -> None:
+                try:
+                    await search_offsets(self._link(leader, lane), {self._topic: indexes}, at, result)
+                except AdapterError as error:
+                    result.errors.update({(self._topic, index): error for index in indexes})
+
+            await asyncio.gather(
+                *(send(*one) for one in _by_leader(partitions[self._topic], leaders).items())
+            )
+            return result
+
+        client = KafkaClient(self._pool, timeout_s=self._timeout_s)
+        fetcher = Fetcher(client, [TopicDescription(self._topic, topic_id, False, ())], read_committed=False)
+        fetcher.leaders = LeaderMap()  # The client looks them up in the rare case that records must be read.
+        keys = [(self._topic, partition) for partition in leaders]
+        results = await TimeLookup(search, fetcher, is_exact=True).find(keys, at_ms)
+        return {partition: result for (_, partition), result in results.items()}
 
     async def local_partitions(self, leader: int, offsets: Mapping[int, int]) -> set[int]:
         """Return the partitions whose offset is known to be on this leader's disk, or an empty set after an error."""
@@ -89,12 +118,22 @@ class TopicLookup:
     ) -> dict[int, int | AdapterError]:
         """List offsets on one leader. If the request fails, return its error for every partition."""
         wanted = list(wanted)
-        if lane is Lane.TAIL and self._pool.shares_connections:
-            lane = Lane.READ  # It pipelines the requests, and then hands its connection to the tail.
-        link = self._pool.link(leader, lane, timeout_s=self._timeout_s)
+        link = self._link(leader, lane)
         try:
             response = await list_offsets(link, {self._topic: wanted}, at, reads_committed=reads_committed)
         except AdapterError as error:
             return dict.fromkeys(wanted, error)
         found: Mapping[int, int | RequestError] = response.get(self._topic, {})
         return dict(found)
+
+    def _link(self, leader: int, lane: Lane) -> Link:
+        if lane is Lane.TAIL and self._pool.shares_connections:
+            lane = Lane.READ  # It pipelines the requests, and then hands its connection to the tail.
+        return self._pool.link(leader, lane, timeout_s=self._timeout_s)
+
+
+def _by_leader(wanted: Iterable[int], leaders: Mapping[int, int]) -> dict[int, list[int]]:
+    shares: defaultdict[int, list[int]] = defaultdict(list)
+    for partition in wanted:
+        shares[leaders[partition]].append(partition)
+    return shares

@@ -6,6 +6,12 @@ import asyncio
 from collections.abc import Mapping
 from typing import assert_never
 
+from ktui.adapters.client._time_lookup.results import (
+    InconclusiveLookupError,
+    NoRecord,
+    TimeResult,
+    UntimedRecordsError,
+)
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.types import OffsetSpec
@@ -13,6 +19,7 @@ from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
     NotSupportedError,
+    ProtocolError,
     RequestError,
     WrongClusterError,
 )
@@ -23,8 +30,6 @@ from ktui.adapters.records.tail_spec import Isolation
 from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
 
 _RETRY_BACKOFF_S = 0.2
-_NO_OFFSET = -1
-"""The offset that a broker returns if no record is at or after a timestamp."""
 _USE_OFFSET_HINT = "Start at an offset instead, e.g. -100, +5000 or earliest"
 
 PartitionEnds = Mapping[int, int | AdapterError]
@@ -58,26 +63,28 @@ async def assign_start_offsets(run: TailContext, lookup: TopicLookup) -> None:
     committed = run.spec.isolation is Isolation.READ_COMMITTED
     # Before the first fetch, use the connections that fetches will need anyway.
     lane = Lane.TAIL if len(cursors) == len(run.cursors) else Lane.READ
-    earliest, (watermarks, latest), since = await asyncio.gather(
+    earliest, (watermarks, latest), at_time = await asyncio.gather(
         lookup.offsets(leaders, OffsetSpec.EARLIEST, lane=lane),
         _list_end_offsets(lookup, leaders, lane, reads_committed=committed),
-        _list_start_time_offsets(lookup, leaders, start, lane),
+        _look_up_start_time(run, lookup, leaders, lane),
     )
-    empty = [
-        partition
-        for partition, offset in since.items()
-        if offset == _NO_OFFSET and earliest.get(partition) != latest.get(partition)
-    ]
-    untimed = await _find_untimed_partitions(lookup, {partition: leaders[partition] for partition in empty})
     if generation != run.generation:
         return
-    if untimed:
+    if untimed := sorted(key for key, result in at_time.items() if isinstance(result, UntimedRecordsError)):
         run.note(
             f"{format_partitions(untimed)}: the records have no timestamps, so they cannot be found by time. "
             f"{_USE_OFFSET_HINT}."
         )
+    since = {key: _start_offset(result, watermarks.get(key)) for key, result in at_time.items()}
     for cursor in cursors:
         _initialize_cursor(run, cursor, (earliest, watermarks, latest, since), start)
+        result = at_time.get(cursor.partition)
+        if (
+            isinstance(result, InconclusiveLookupError)
+            and cursor.position is not None
+            and not cursor.is_added
+        ):
+            cursor.why_start_unknown = result.reason
     run.is_dirty = True
 
 
@@ -139,17 +146,23 @@ async def _list_end_offsets(
     return watermarks, await lookup.offsets(responsive, OffsetSpec.LATEST, reads_committed=True, lane=lane)
 
 
-async def _list_start_time_offsets(
-    lookup: TopicLookup, leaders: Mapping[int, int], start: Start, lane: Lane
-) -> PartitionEnds:
-    """Return the offsets for the start time, or an empty mapping if the tail does not start at a time."""
-    return await lookup.offsets(leaders, start.at_ms, lane=lane) if isinstance(start, Since) else {}
+async def _look_up_start_time(
+    run: TailContext, lookup: TopicLookup, leaders: Mapping[int, int], lane: Lane
+) -> Mapping[int, TimeResult]:
+    """Return the first records at the start time, or an empty mapping if the tail does not start at a time."""
+    start = run.spec.start
+    return (
+        await lookup._records_at_time(leaders, start.at_ms, run.topic_id, lane)
+        if isinstance(start, Since)
+        else {}
+    )
 
 
-async def _find_untimed_partitions(lookup: TopicLookup, leaders: Mapping[int, int]) -> list[int]:
-    """Return the partitions in which no record has a timestamp, by looking up timestamp 0."""
-    offsets = await lookup.offsets(leaders, 0) if leaders else {}
-    return sorted(partition for partition, offset in offsets.items() if offset == _NO_OFFSET)
+def _start_offset(result: TimeResult, watermark: int | AdapterError | None) -> int | AdapterError:
+    """Return where a partition starts for the result of a lookup by time. Without a record, that is its end."""
+    if isinstance(result, NoRecord | InconclusiveLookupError):
+        return ProtocolError("the broker did not return its offsets") if watermark is None else watermark
+    return result if isinstance(result, AdapterError) else result.offset
 
 
 def _initialize_cursor(
@@ -205,6 +218,6 @@ def _requested_offset(start: Start, partition: int, earliest: int, latest: int, 
         case StartOffsets(by_partition):
             return by_partition.get(partition, earliest)
         case Since():
-            return latest if since is None or since < 0 else since
+            return latest if since is None else since
         case _:
             assert_never(start)

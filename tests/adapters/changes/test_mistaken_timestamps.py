@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.groups import partition_reads
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.mistaken_timestamps import looks_like_timestamp
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.little_cluster import LittleCluster
 from tests.adapters.changes.operations.test_groups import Stage, stage
 
@@ -61,29 +58,13 @@ async def test_a_time_is_refused_where_an_offset_is_expected(
     [DeleteRecords("orders", time_ms=99), ResetOffsets("billing", ResetTarget.TIME, 99)],
     ids=["delete", "reset"],
 )
-@pytest.mark.parametrize("at", [-1, 5])
-async def test_records_without_a_time_are_not_taken_for_older(
-    stage: Stage, monkeypatch: pytest.MonkeyPatch, change: Change, at: int
+async def test_a_change_is_refused_when_a_lookup_by_time_is_inconclusive(
+    stage: Stage, change: Change
 ) -> None:
-    async def unread_record(admin: Any, topic: Any, partition: int, offset: int, end: int) -> Record | None:
-        return Record(topic.name, partition, offset, at, TimestampType.CREATE, None, b"v")
-
     LittleCluster(stage.admin, has_times=False)
-    monkeypatch.setattr(partition_reads, "read_next_record", unread_record)
-    if at >= 0:
+    with pytest.raises(RequestError, match=r"was not changed: .* orders-0: .*Specify an offset") as caught:
         await stage.plan(change)
-        return
-    with pytest.raises(RequestError, match=r"records in orders 0 have no timestamps\. Specify an offset"):
-        await stage.plan(change)
-
-
-async def test_nothing_is_deleted_by_a_time_that_records_are_not_seen_to_have(stage: Stage) -> None:
-    """Nobody answers in time, or there is no right to read them."""
-    LittleCluster(stage.admin, has_times=False)
-    with pytest.raises(
-        RequestError, match=r"records in orders 0 could not be checked for timestamps\. Specify an offset"
-    ):
-        await stage.plan(DeleteRecords("orders", time_ms=99))
+    assert caught.value.code == ErrorCode.INVALID_TIMESTAMP
 
 
 async def test_any_other_offset_behind_the_end_means_all(stage: Stage) -> None:

@@ -5,9 +5,19 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from types import SimpleNamespace
 from typing import Any, Final, cast
 
-from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, TopicPartition
+from ktui.adapters.client.batches.record_batch import parse_batches
+from ktui.adapters.client.reader import RecordSet
+from ktui.adapters.client.requests.offsets.wire import EARLIEST_LOCAL, MAX_TIMESTAMP
+from ktui.adapters.client.types import (
+    OffsetAndTimestamp,
+    OffsetSearch,
+    OffsetSpec,
+    Timestamps,
+    TopicPartition,
+)
 from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import run_steps_sync
@@ -17,6 +27,7 @@ from ktui.adapters.review.model import DAY_MS, DEFAULT_IDLE_MS, Finding, Finding
 from ktui.adapters.review.names import is_managed
 from ktui.adapters.review.offsets import OffsetReader
 from ktui.adapters.review.reviewer import judge_topics
+from tests.adapters.records.reading.made_batches import Made, batch
 from tests.tui.builders import GIB, NOW, topic
 
 NOW_MS: Final = round(NOW * 1000)
@@ -51,12 +62,25 @@ class Log:
         if at == OffsetSpec.LATEST:
             self.ages_ms = [*self.ages_ms, *self.ages_ms[-1:] * self.is_being_written] if self.ages_ms else ()
             return OffsetAndTimestamp(self.start + len(self.ages_ms), -1)
-        if at == OffsetSpec.EARLIEST:
+        if at in (OffsetSpec.EARLIEST, EARLIEST_LOCAL):
             return OffsetAndTimestamp(self.start, -1)
+        if at == MAX_TIMESTAMP:
+            largest = self.max_timestamp()
+            return OffsetAndTimestamp(-1, -1) if largest is None else OffsetAndTimestamp(self.start, largest)
         for offset, age_ms in enumerate(self.ages_ms, self.start):
             if age_ms is not None and NOW_MS - age_ms >= at:
                 return OffsetAndTimestamp(offset, NOW_MS - age_ms)
         return OffsetAndTimestamp(-1, -1)
+
+    def fetch(self, offset: int) -> RecordSet:
+        """Return the records from an offset on, each in a batch of its own."""
+        data = b"".join(
+            batch([Made(n, -1 if age_ms is None else NOW_MS - age_ms, None, b"", [])])
+            for n, age_ms in enumerate(self.ages_ms, self.start)
+            if n >= offset
+        )
+        batches, header = parse_batches(data, 0, len(data)), SimpleNamespace(start=0, end=len(data))
+        return RecordSet(offset, data, batches, batches, cast("Any", header), self.start + len(self.ages_ms))
 
     def max_timestamp(self) -> int | None:
         return max(
@@ -74,23 +98,28 @@ class Simulated:
     name: str = "orders"
     traffic: Traffic | None = None
     groups_gap: str | None = None
+    fetch_error: AdapterError | None = None
     searches: list[int] = field(default_factory=list)
 
     async def search_offsets(
-        self, partitions: Mapping[str, Iterable[int]], at: int | Mapping[str, int], leaders: object
+        self, partitions: Mapping[str, Iterable[int]], at: Timestamps, leaders: object
     ) -> OffsetSearch:
-        self.searches.append(at if isinstance(at, int) else at[self.name])
+        own = at if isinstance(at, int) else at[self.name]
+        self.searches += [own] if isinstance(own, int) else own.values()
         search = OffsetSearch(defaultdict(dict), {})
         for index in partitions[self.name]:
-            result = self.logs[index].search(self.searches[-1])
+            result = self.logs[index].search(own if isinstance(own, int) else own[index])
             if isinstance(result, AdapterError):
                 search.errors[self.name, index] = result
             elif result.offset >= 0:
                 search.found[self.name][index] = result
         return search
 
-    async def max_timestamps(self, partitions: Iterable[TopicPartition], leaders: object) -> object:
-        return {(name, index): self.logs[index].max_timestamp() for name, index in partitions}
+    async def on_leaders(
+        self, api: object, offsets: Mapping[TopicPartition, int], *_: object, **__: object
+    ) -> object:
+        """Serve a Fetch request."""
+        return {key: self.fetch_error or self.logs[key[1]].fetch(offset) for key, offset in offsets.items()}
 
     async def read(self) -> tuple[TopicFacts, ClusterFacts, OffsetReader]:
         described = topic(self.name, len(self.logs))

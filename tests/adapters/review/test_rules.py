@@ -7,9 +7,10 @@ from typing import Final
 
 import pytest
 
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
 from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec
 from ktui.adapters.cluster.model import DiskSizes
-from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.common.shell_words import join_ktui_args
 from ktui.adapters.review.facts import GroupPosition, TopicFacts, Traffic
 from ktui.adapters.review.model import DAY_MS, HOUR_MS, MINUTE_MS, FindingKind, reclaimable_bytes
@@ -206,10 +207,25 @@ def test_a_topic_without_loaded_partitions_has_no_size() -> None:
     assert TopicFacts(topic("orders", 0)).footprint(DiskSizes()).bytes is None
 
 
+async def test_an_inconclusive_search_is_unknown_but_hides_no_future_timestamp() -> None:
+    denied = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
+    topic = Simulated([Log(OLD, 7, 2 * MIB, deleted_age_ms=AHEAD)], groups=(), fetch_error=denied)
+    assert {finding.kind for finding in await topic.findings()} == {
+        FindingKind.UNKNOWN,
+        FindingKind("future-timestamp"),
+    }
+
+
 async def test_a_busy_topic_gets_no_search_for_old_records() -> None:
     topic = Simulated([Log(FRESH)])
     await topic.findings()
-    assert topic.searches == [OffsetSpec.LATEST, OffsetSpec.EARLIEST, NOW_MS - HOUR_MS, NOW_MS + HOUR_MS]
+    assert topic.searches == [
+        OffsetSpec.LATEST,
+        OffsetSpec.EARLIEST,
+        NOW_MS - HOUR_MS,
+        NOW_MS + HOUR_MS,
+        MAX_TIMESTAMP,
+    ]
 
 
 @pytest.mark.parametrize(

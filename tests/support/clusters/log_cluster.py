@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import struct
+from bisect import bisect
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
+from itertools import groupby
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
@@ -22,13 +25,14 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectionLostError
 from tests.adapters.client.connections.scripted_link import Sent, response
-from tests.adapters.records.reading.made_batches import Made, batch
+from tests.adapters.records.reading.made_batches import Made, batch, signed
 
 NOW_MS: Final = 1_798_000_000_000
 BROKERS: Final = (1, 2)
 ZSTD: Final = 4
 _TRANSACTIONAL: Final = 0x10
 _CONTROL: Final = 0x20
+_MAX_TIMESTAMP: Final = -3
 _EARLIEST_LOCAL: Final = -4
 PRODUCER_ID: Final = 7
 _VERSIONS: Final[Mapping[int, VersionRange]] = {
@@ -41,6 +45,9 @@ _VERSIONS: Final[Mapping[int, VersionRange]] = {
 class StoredBatch(NamedTuple):
     offsets: range
     data: bytes
+    timestamps: Sequence[int] = ()
+    """The timestamp of each record. Compaction may have removed the records, but not `max_timestamp`."""
+    max_timestamp: int = -1
 
 
 @dataclass
@@ -51,6 +58,7 @@ class FakePartition:
     leader_epoch: int = 0
     log_start: int = 0
     batches: list[StoredBatch] = field(default_factory=list)
+    segment_starts: list[int] = field(default_factory=list)
     open_from: int | None = None
     aborted: list[range] = field(default_factory=list)
     local_start: int = 0
@@ -82,7 +90,51 @@ class FakePartition:
         data = batch(
             made, codec=codec, attributes=attributes, producer_id=PRODUCER_ID if attributes else producer_id
         )
-        self.batches.append(StoredBatch(range(made[0].offset, made[-1].offset + 1), data))
+        offsets, timestamps = range(made[0].offset, made[-1].offset + 1), [one.timestamp for one in made]
+        self.batches.append(StoredBatch(offsets, data, timestamps, max(timestamps)))
+
+    def append_at(self, *timestamps: int, size: int = 1) -> None:
+        """Append one batch with a record for each timestamp."""
+        made = [Made(n, at, None, bytes(size), []) for n, at in enumerate(timestamps, self.high_watermark)]
+        offsets = range(made[0].offset, made[-1].offset + 1)
+        self.batches.append(StoredBatch(offsets, batch(made), timestamps, max(timestamps)))
+
+    def append_emptied(self, max_timestamp: int) -> None:
+        """Append what compaction keeps of an idempotent producer's last batch: a header without records."""
+        offset = self.high_watermark
+        header = bytearray(batch([Made(offset, max_timestamp, None, None, [])])[:61])
+        struct.pack_into(">i", header, 8, len(header) - 12)
+        struct.pack_into(">i", header, 57, 0)
+        self.batches.append(StoredBatch(range(offset, offset + 1), signed(header), (), max_timestamp))
+
+    def roll(self) -> None:
+        """Start a new segment."""
+        self.segment_starts.append(self.high_watermark)
+
+    def records(self, batches: Iterable[StoredBatch] | None = None) -> list[tuple[int, int]]:
+        """Return the offset and timestamp of each record that has not been deleted."""
+        return [
+            (offset, timestamp)
+            for one in (self.batches if batches is None else batches)
+            for offset, timestamp in enumerate(one.timestamps, one.offsets.start)
+            if offset >= self.log_start
+        ]
+
+    def search(self, at_ms: int) -> tuple[int, int] | None:
+        """Search as a broker does: only in the first segment whose largest timestamp is late enough."""
+        for _, group in groupby(self.batches, lambda one: bisect(self.segment_starts, one.offsets.start)):
+            segment = list(group)
+            if max(one.max_timestamp for one in segment) >= at_ms:
+                return next((record for record in self.records(segment) if record[1] >= at_ms), None)
+        return None
+
+    def newest(self) -> tuple[int, int] | None:
+        """Return the record with the largest timestamp on the disk, even if it is below the log start offset."""
+        local = [one for one in self.batches if one.offsets.stop > self.local_start]
+        newest = max(local, key=lambda one: one.max_timestamp, default=None)
+        if newest is None or not newest.timestamps or newest.max_timestamp < 0:
+            return None
+        return newest.offsets.start + newest.timestamps.index(newest.max_timestamp), newest.max_timestamp
 
     def append_gap(self, count: int) -> None:
         """Append offsets whose batches compaction has removed."""
@@ -121,6 +173,8 @@ class LogCluster:
         self.denied: set[str] = set()
         """Topics without the Read permission."""
         self.fetches: list[Any] = []
+        self.lookups: list[int] = []
+        """The timestamp of each lookup in a partition, other than for its start or end."""
         self.versions = dict(_VERSIONS)
 
     def create(self, name: str, partitions: int = 1) -> list[FakePartition]:
@@ -190,8 +244,11 @@ class LogCluster:
             if wanted.timestamp == _EARLIEST_LOCAL:
                 assert self.versions[ApiKey.LIST_OFFSETS].highest >= 8
                 return {"offset": max(log.log_start, log.local_start)}
-            found = max(log.log_start, wanted.timestamp - NOW_MS)
-            return {"offset": found if wanted.timestamp < 0 or found < log.high_watermark else -1}
+            if wanted.timestamp == OffsetSpec.EARLIEST:
+                return {"offset": log.log_start}
+            self.lookups.append(wanted.timestamp)
+            found = log.newest() if wanted.timestamp == _MAX_TIMESTAMP else log.search(wanted.timestamp)
+            return dict(zip(("offset", "timestamp"), found or (-1, -1), strict=True))
 
         partitions = [{"partition_index": one.partition_index, **offset(one)} for one in topic.partitions]
         return {"name": topic.name, "partitions": partitions}

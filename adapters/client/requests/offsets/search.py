@@ -10,8 +10,8 @@ from ktui.adapters.client.protocol.error_codes import error_for_code
 from ktui.adapters.client.requests.offsets import wire
 from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
 from ktui.adapters.client.requests.offsets.table import decode_with_timestamps
-from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec
-from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, Timestamps
+from ktui.adapters.common.errors import NotSupportedError, ProtocolError
 from ktui.adapters.common.steps import run_steps
 
 _SEARCHES_PER_REQUEST: Final = 1_000
@@ -19,10 +19,14 @@ _SEARCHES_PER_REQUEST: Final = 1_000
 
 
 async def search_offsets(
-    link: Link, partitions: Mapping[str, Sequence[int]], at: int | Mapping[str, int], search: OffsetSearch
+    link: Link, partitions: Mapping[str, Sequence[int]], at: Timestamps, search: OffsetSearch
 ) -> None:
     """Add the first record at or after `at`, or the error, of each of one leader's partitions to `search`."""
     version = wire.version_for((await link.versions()).get(wire.API_KEY))
+    if isinstance(at, int) and version < (needed := wire.FIRST_VERSIONS.get(at, 0)):
+        error = NotSupportedError(f"the server does not support ListOffsets version {needed}")
+        search.errors.update({(name, index): error for name, own in partitions.items() for index in own})
+        return
     is_flexible = wire.offsets_format(version).is_flexible
     limit = wire.MAX_PARTITIONS_PER_REQUEST if isinstance(at, OffsetSpec) else _SEARCHES_PER_REQUEST
     for chunk in chunk_partitions(partitions, limit):

@@ -12,6 +12,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.client.types import Timestamps
 from ktui.adapters.common.errors import NotSupportedError, VersionMismatchError
 from ktui.frozen import frozen
 
@@ -25,6 +26,8 @@ _FIRST_FLEXIBLE: Final = 6
 _FIRST_WITH_TIMEOUT: Final = 10
 _NO_REPLICA: Final = -1
 """The replica ID of consumers, for which the latest offset is the high watermark."""
+DEBUGGING_REPLICA: Final = -2
+"""The replica ID for which any replica responds from its whole log, even if the partition has no leader."""
 _READ_UNCOMMITTED: Final = 0
 _READ_COMMITTED: Final = 1
 _INDEX_BYTES: Final = 4
@@ -33,6 +36,12 @@ _SHORT_LENGTHS: Final = tuple(bytes((length + 1,)) for length in range(127))
 _ANY_EPOCH: Final = -1
 LATEST: Final = -1
 EARLIEST: Final = -2
+MAX_TIMESTAMP: Final = -3
+"""The special timestamp for the record with the largest timestamp on the leader's disk."""
+EARLIEST_LOCAL: Final = -4
+"""The special timestamp for the first offset on the leader's disk. Earlier offsets are in tiered storage."""
+FIRST_VERSIONS: Final = {MAX_TIMESTAMP: 7, EARLIEST_LOCAL: 8}
+"""The versions that introduced special timestamps, in Kafka 3.0 and 3.5."""
 _REMOTE_TIMEOUT_MS: Final = 5_000
 """The timeout for lookups in tiered storage, which only a search by timestamp needs."""
 
@@ -93,11 +102,11 @@ def version_for(offered: VersionRange | None) -> int:
 def encode(
     version: int,
     entries: Iterable[OffsetsEntry],
-    at: int | Mapping[str, int] = LATEST,
+    at: Timestamps = LATEST,
     *,
     read_committed: bool = False,
 ) -> bytes:
-    """Encode the body of a ListOffsets request. `at` is one timestamp for all partitions, or one for each topic.
+    """Encode the body of a ListOffsets request.
 
     With `read_committed`, the latest offset is the last stable offset. Raises NotSupportedError for version 1 then.
     """
@@ -106,10 +115,11 @@ def encode(
     is_flexible = offsets_format(version).is_flexible
     parts = [
         _encode_topic_name(name, is_flexible=is_flexible)
-        + _encode_partitions(version, tuple(indexes), at if isinstance(at, int) else at[name])
+        + _encode_entry(version, indexes, at if isinstance(at, int) else at[name])
         for name, indexes in entries
     ]
-    head = struct.pack(">i", _NO_REPLICA)
+    # A consumer gets no largest timestamp while its record is above the high watermark, which is usual under load.
+    head = struct.pack(">i", DEBUGGING_REPLICA if at == MAX_TIMESTAMP else _NO_REPLICA)
     if version >= _FIRST_WITH_THROTTLE:
         head += struct.pack(">b", _READ_COMMITTED if read_committed else _READ_UNCOMMITTED)
     tail = struct.pack(">i", _REMOTE_TIMEOUT_MS) if version >= _FIRST_WITH_TIMEOUT else b""
@@ -125,15 +135,32 @@ def _encode_topic_name(name: str, *, is_flexible: bool) -> bytes:
     return (uvarint_bytes(len(raw) + 1) if is_flexible else struct.pack(">h", len(raw))) + raw
 
 
+def _encode_entry(version: int, indexes: Sequence[int], at: int | Mapping[int, int]) -> bytes:
+    """Encode the partitions of a topic entry, with one timestamp for all or one for each."""
+    if isinstance(at, int):
+        return _encode_partitions(version, tuple(indexes), at)
+    rows = b"".join(_encode_row(version, index, at[index]) for index in indexes)
+    return _encode_array(version, len(indexes), rows)
+
+
 @lru_cache(maxsize=256)
 def _encode_partitions(version: int, indexes: tuple[int, ...], at: int) -> bytes:
     """Encode the partitions of a topic entry. The result is cached, because many topics have the same indexes."""
-    is_flexible, count = offsets_format(version).is_flexible, len(indexes)
-    epoch = struct.pack(">i", _ANY_EPOCH) if version >= _FIRST_WITH_EPOCH else b""
-    row = bytes(_INDEX_BYTES) + epoch + struct.pack(">q", at) + (b"\0" if is_flexible else b"")
+    row, count = _encode_row(version, 0, at), len(indexes)
     rows, numbers = bytearray(row * count), struct.pack(f">{count}i", *indexes)
     for byte in range(_INDEX_BYTES):
         rows[byte :: len(row)] = numbers[byte::_INDEX_BYTES]
-    if is_flexible:
+    return _encode_array(version, count, bytes(rows))
+
+
+def _encode_row(version: int, index: int, at: int) -> bytes:
+    epoch = struct.pack(">i", _ANY_EPOCH) if version >= _FIRST_WITH_EPOCH else b""
+    tags = b"\0" if offsets_format(version).is_flexible else b""
+    return struct.pack(">i", index) + epoch + struct.pack(">q", at) + tags
+
+
+def _encode_array(version: int, count: int, rows: bytes) -> bytes:
+    """Add the length to the rows of a topic entry and, in a flexible version, the entry's tag count."""
+    if offsets_format(version).is_flexible:
         return b"".join((uvarint_bytes(count + 1), rows, b"\0"))
     return struct.pack(">i", count) + rows

@@ -19,4 +19,5 @@ async def test_an_idle_partition_is_searched_once_and_a_deleted_period_is_unknow
         [1, 1, 1],
         [None, 2, 3],
     ]
-    assert ends.asked == len(logs.lookups) == 7
+    assert ends.asked == sum(at_ms >= 0 for _, _, at_ms in logs.lookups) == 7
+    assert len(logs.lookups) == 7 + len(keys)  # Each partition's largest timestamp is read once.

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
 from ktui.adapters.client.types import TopicPartition
 from tests.adapters.client.fake_cluster import FakeCluster
 
@@ -75,10 +76,13 @@ class FakeLogs(FakeCluster):
             log, first = self.logs[topic][index], self.firsts[topic, index]
             if self.leaders[topic][index] != broker:
                 return {"partition_index": index, "error_code": ErrorCode.NOT_LEADER_OR_FOLLOWER}
-            if at_ms < 0:
+            if at_ms in (-1, -2):
                 return {"partition_index": index, "offset": first if at_ms == -2 else len(log)}
             lookups.append((topic, index, at_ms))
-            offset = next((offset for offset in range(first, len(log)) if log[offset] >= at_ms), -1)
+            if at_ms == MAX_TIMESTAMP:
+                offset = log.index(max(log)) if log else -1
+            else:
+                offset = next((offset for offset in range(first, len(log)) if log[offset] >= at_ms), -1)
             return {
                 "partition_index": index,
                 "offset": offset,

@@ -13,6 +13,7 @@ from uuid import UUID
 import pytest
 
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
 from ktui.adapters.rates.past.history import Report, TrafficHistory, TrafficQuery
 from ktui.adapters.rates.past.model import Doubt, PastTraffic, TrafficSeries, step_boundaries
 from ktui.adapters.rates.past.pacing import MAX_BATCH, MIN_BATCH
@@ -72,7 +73,11 @@ def test_counts_equal_the_records_at_any_step(run: Run, seed: int) -> None:
 def test_idle_partitions_and_silent_periods_cost_one_lookup(run: Run) -> None:
     cluster = Cluster([], [START - 1], [NOW - 1])
     assert counts(run(cluster.read())) == [0] * 7 + [1]
-    assert sorted(cluster.lookups) == [("orders", 1, START), ("orders", 2, START), ("orders", 2, NOW)]
+    assert sorted(cluster.lookups) == [
+        ("orders", 1, MAX_TIMESTAMP),
+        ("orders", 2, MAX_TIMESTAMP),
+        ("orders", 2, START),
+    ]
 
 
 def test_lookups_are_kept_until_the_log_grows_or_is_replaced(run: Run) -> None:

@@ -236,6 +236,7 @@ def test_a_partition_that_was_just_compacted_does_not_rule_out_a_hot_key(
     policy: str | None, cluster: LogCluster, sample: Sample
 ) -> None:
     cleaned, *others = cluster.create(TOPIC, 4)
+    fill(cleaned, numbered(1, b"kept-"))
     cleaned.append_gap(20_000)
     fill(cleaned, numbered(50))
     for index, log in enumerate(others):

@@ -8,7 +8,6 @@ import pytest
 
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.protocol.error_codes import error_for_code
-from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
 from ktui.adapters.records.reading.engine import completion_message
@@ -26,8 +25,10 @@ class OldTopic:
     """Its records have no time."""
 
     async def offsets(self, leaders: dict[int, int], at: Any, **_: Any) -> dict[int, Any]:
-        refused = error_for_code(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs="")
-        return {partition: 7 if isinstance(at, OffsetSpec) else refused for partition in leaders}
+        return dict.fromkeys(leaders, 7)
+
+    async def _records_at_time(self, leaders: dict[int, int], *_: Any) -> dict[int, Any]:
+        return dict.fromkeys(leaders, error_for_code(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs=""))
 
 
 async def test_a_moment_in_records_without_time_is_refused_at_once() -> None:
@@ -39,19 +40,12 @@ async def test_a_moment_in_records_without_time_is_refused_at_once() -> None:
     assert run.sentence.startswith("The records in old have no timestamps")
 
 
-class Untimed:
-    """By partition the moment of all its records, None where it has none; there are ten of them."""
-
-    def __init__(self, times: dict[int, int | None]) -> None:
-        self._times = times
-
-    async def offsets(self, leaders: dict[int, int], at: int, **_: Any) -> dict[int, int]:
-        return {of: self._offset(self._times[of], at) for of in leaders}
-
-    def _offset(self, time: int | None, at: int) -> int:
-        if at in {OffsetSpec.EARLIEST, OffsetSpec.LATEST}:
-            return 10 * (at == OffsetSpec.LATEST)
-        return -1 if time is None or time < at else 0
+async def positioned_at(at_ms: int, cluster: LogCluster) -> TailContext:
+    run = TailContext(TailSpec("t", start=Since(at_ms)), RecordBuffer(1 << 20, None))
+    run.topic_id = cluster.topic_ids["t"]
+    run.cursors = {index: PartitionCursor(index, leader=1) for index in range(len(cluster.topics["t"]))}
+    await assign_start_offsets(run, create_topic_lookup(cluster.pool, cluster, "t"))
+    return run
 
 
 @pytest.mark.parametrize(
@@ -61,9 +55,10 @@ class Untimed:
 async def test_it_is_told_where_no_record_has_a_time_to_begin_at(
     times: dict[int, int | None], who: str | None
 ) -> None:
-    run = TailContext(TailSpec("t", start=Since(500)), RecordBuffer(1 << 20, None))
-    run.cursors = {of: PartitionCursor(of, leader=1) for of in times}
-    await assign_start_offsets(run, Untimed(times))  # type: ignore[arg-type]
+    cluster = LogCluster()
+    for log, time in zip(cluster.create("t", len(times)), times.values(), strict=True):
+        log.append_at(*[time or -1] * 10)
+    run = await positioned_at(500, cluster)
     assert [cursor.position for cursor in run.cursors.values()] == [
         0 if time == 900 else 10 for time in times.values()
     ]
@@ -72,6 +67,20 @@ async def test_it_is_told_where_no_record_has_a_time_to_begin_at(
     if who is not None:
         assert notes[0].startswith(f"{who} the records have no timestamps")
         assert "Start at an offset instead" in notes[0]
+
+
+@pytest.mark.parametrize(("is_denied", "position"), [(False, 1), (True, 3)])
+async def test_a_start_time_before_a_deleted_segment_is_found_or_unknown(
+    is_denied: bool, position: int
+) -> None:
+    cluster = LogCluster()
+    (log,) = cluster.create("t")
+    log.append_at(600)
+    log.roll()
+    log.append_at(700, 800)
+    log.log_start, cluster.denied = 1, {"t"} if is_denied else set()
+    (cursor,) = (await positioned_at(500, cluster)).cursors.values()
+    assert (cursor.position, cursor.why_start_unknown is not None) == (position, is_denied)
 
 
 @pytest.mark.parametrize(("count", "first"), [(1, 58), (10, 40), (100, 0)])

@@ -1,0 +1,34 @@
+"""Turns the time in a change into offsets, and refuses the change if any of them is unknown."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
+from ktui.adapters.client.client import KafkaClient, all_values
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
+from ktui.adapters.common.errors import RequestError
+
+
+async def require_offsets_at_time(
+    client: KafkaClient,
+    topics: Sequence[TopicDescription],
+    ranges: Mapping[TopicPartition, OffsetRange],
+    at_ms: int,
+    undone: str,
+) -> dict[TopicPartition, int]:
+    """Return each partition's first offset at or after a time, or its end if it has no such record.
+
+    Raises AdapterError. `undone` begins the message for a lookup that is inconclusive.
+    """
+    offsets = {key: log.end for key, log in ranges.items()}
+    filled = [key for key, log in ranges.items() if log.first < log.end]
+    results: dict[TopicPartition, KnownResult]
+    try:
+        results = all_values(await TimeLookup.for_topics(client, topics).find(filled, at_ms))
+    except InconclusiveLookupError as error:
+        code = ErrorCode.INVALID_TIMESTAMP
+        raise RequestError(code, code.name, f"{undone}: {error}. Specify an offset instead.") from None
+    return offsets | {key: offset_or_end(result, offsets[key]) for key, result in results.items()}

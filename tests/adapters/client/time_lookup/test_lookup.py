@@ -1,0 +1,209 @@
+"""Lookups by time in fake logs that brokers search as Kafka does, compared with a full scan."""
+
+from __future__ import annotations
+
+import random
+from functools import partial
+
+import pytest
+
+from ktui.adapters.client._time_lookup import lookup as lookup_module
+from ktui.adapters.client._time_lookup.lookup import TimeLookup
+from ktui.adapters.client._time_lookup.results import (
+    InconclusiveLookupError,
+    NoRecord,
+    TimeResult,
+    UntimedRecordsError,
+)
+from ktui.adapters.client._time_lookup.scan import MAX_READS
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
+from ktui.adapters.common.errors import ConnectionLostError
+from tests.support.clusters.log_cluster import FakePartition, LogCluster
+
+KEY = ("orders", 0)
+LARGE = 600_000
+"""A record size at which each fetch returns one batch."""
+
+
+@pytest.fixture(params=["2.8", "3.9"])
+def cluster(request: pytest.FixtureRequest) -> LogCluster:
+    return cluster_of(request.param)
+
+
+def cluster_of(version: str) -> LogCluster:
+    cluster = LogCluster()
+    if version == "2.8":
+        cluster.versions[ApiKey.LIST_OFFSETS] = VersionRange(1, 6)
+    return cluster
+
+
+def new_lookup(cluster: LogCluster, *, is_exact: bool = True) -> TimeLookup:
+    return TimeLookup.for_topics(cluster.client, [cluster.topic("orders")], is_exact=is_exact)
+
+
+def lookup_without_fetches(cluster: LogCluster) -> TimeLookup:
+    search = partial(cluster.client.search_offsets, leaders=LeaderMap([cluster.topic("orders")]))
+    return TimeLookup(search, None, is_exact=False, local_topics={"orders"})
+
+
+async def find(lookup: TimeLookup, at_ms: int) -> TimeResult:
+    return (await lookup.find([KEY], at_ms))[KEY]
+
+
+def purged(cluster: LogCluster) -> FakePartition:
+    """Create a log whose first segment has been deleted, but is still on the disk."""
+    (log,) = cluster.create("orders")
+    log.append_at(100, 200)
+    log.roll()
+    log.append_at(300, 400)
+    log.log_start = 2
+    return log
+
+
+def fill_randomly(log: FakePartition, rng: random.Random) -> None:
+    disorder = rng.choice([0, 0.05, 0.5])
+    for number in range(rng.randrange(60)):
+        times = [rng.randrange(700) if rng.random() < disorder else 10 * number + n for n in range(3)]
+        if rng.random() < 0.15:
+            log.append_emptied(max(times))
+        else:
+            log.append_at(*times[: rng.randint(1, 3)], size=rng.choice([1, 20_000]))
+        if rng.random() < 0.2:
+            log.roll()
+    log.log_start = rng.choice([0, rng.randint(0, log.high_watermark)])
+
+
+@pytest.mark.parametrize("seed", range(4))
+async def test_results_equal_a_full_scan(cluster: LogCluster, seed: int) -> None:
+    rng, logs = random.Random(seed), cluster.create("orders", 12)
+    for log in logs:
+        fill_randomly(log, rng)
+        log.leader = rng.choice([1, 2])
+    shared, false_misses = new_lookup(cluster), 0
+    for at_ms in rng.sample(range(750), 12):
+        lookup = rng.choice([shared, new_lookup(cluster)])
+        results = await lookup.find([("orders", index) for index in range(len(logs))], at_ms)
+        for index, log in enumerate(logs):
+            expected = next((record for record in log.records() if record[1] >= at_ms), None)
+            result = results["orders", index]
+            assert (None if isinstance(result, NoRecord) else result) == expected
+            assert result is not NoRecord.OLDER_RECORD
+            false_misses += expected != log.search(at_ms)
+    assert false_misses
+
+
+async def test_a_deleted_segment_hides_no_records(cluster: LogCluster) -> None:
+    purged(cluster)
+    assert await find(new_lookup(cluster), 50) == (2, 300)
+
+
+async def test_a_negative_time_is_not_sent_as_a_special_timestamp(cluster: LogCluster) -> None:
+    purged(cluster)
+    assert await find(new_lookup(cluster), -1) == (2, 300)
+
+
+async def test_probes_skip_a_large_log_up_to_an_emptied_batch(cluster: LogCluster) -> None:
+    (log,) = cluster.create("orders")
+    for number in range(2 * MAX_READS):
+        log.append_at(1_000 * number, size=LARGE)
+    log.append_emptied(100_000)
+    log.roll()
+    log.append_at(101_000, 102_000)
+    assert await find(new_lookup(cluster), 99_000) == (2 * MAX_READS + 1, 101_000)
+    assert len(cluster.fetches) < MAX_READS / 2
+
+
+@pytest.mark.parametrize(
+    ("version", "evidence", "fetches"), [("2.8", NoRecord.SCANNED, 1), ("3.9", NoRecord.MAX_TIMESTAMP, 0)]
+)
+async def test_an_idle_log_is_checked_cheaply_and_once(
+    version: str, evidence: NoRecord, fetches: int
+) -> None:
+    cluster = cluster_of(version)
+    (log,) = cluster.create("orders")
+    for number in range(5):
+        log.append_at(number, size=LARGE)
+    lookup = new_lookup(cluster)
+    assert [await find(lookup, at_ms) for at_ms in (900, 800)] == [evidence] * 2
+    assert (len(cluster.lookups), len(cluster.fetches)) == (3, fetches)
+
+
+async def test_an_idle_local_partition_costs_one_lookup() -> None:
+    cluster = cluster_of("3.9")
+    purged(cluster)
+    lookup = lookup_without_fetches(cluster)
+    assert [await find(lookup, at_ms) for at_ms in (900, 800)] == [NoRecord.MAX_TIMESTAMP] * 2
+    assert cluster.lookups == [MAX_TIMESTAMP]
+
+
+async def test_a_deleted_segment_is_unknown_without_fetches(cluster: LogCluster) -> None:
+    purged(cluster)
+    lookup = lookup_without_fetches(cluster)
+    assert isinstance(await find(lookup, 50), InconclusiveLookupError)
+    assert await find(lookup, 350) == (3, 400)
+    assert isinstance(await find(lookup, 150), InconclusiveLookupError)
+    assert not cluster.fetches
+
+
+async def test_only_an_inexact_lookup_accepts_an_older_record_without_read_permission() -> None:
+    cluster = cluster_of("2.8")
+    cluster.create("orders")[0].append_at(100, 200)
+    cluster.denied.add("orders")
+    assert await find(new_lookup(cluster, is_exact=False), 900) is NoRecord.OLDER_RECORD
+    result = await find(new_lookup(cluster), 900)
+    assert isinstance(result, InconclusiveLookupError)
+    assert "Read on topic orders" in str(result)
+
+
+async def test_an_inexact_lookup_limits_the_partitions_that_it_reads(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(lookup_module, "MAX_OPTIONAL_SCANS", 2)
+    cluster = cluster_of("2.8")
+    for log in cluster.create("orders", 3):
+        log.append_at(100)
+    results = await new_lookup(cluster, is_exact=False).find([("orders", n) for n in range(3)], 900)
+    assert list(results.values()).count(NoRecord.SCANNED) == 2
+    assert results["orders", 2] is NoRecord.OLDER_RECORD
+
+
+async def test_a_large_log_behind_a_deleted_future_timestamp_is_unknown(cluster: LogCluster) -> None:
+    (log,) = cluster.create("orders")
+    log.append_at(10**12)
+    log.roll()
+    log.log_start = 1
+    for number in range(2 * MAX_READS):
+        log.append_at(1_000 * number, size=LARGE)
+    assert isinstance(await find(new_lookup(cluster), 60_000), InconclusiveLookupError)
+    assert len(cluster.fetches) == MAX_READS
+
+
+async def test_records_without_timestamps_are_not_older(cluster: LogCluster) -> None:
+    cluster.create("orders")[0].append_at(-1, -1)
+    assert isinstance(await find(new_lookup(cluster), 900), UntimedRecordsError)
+
+
+async def test_an_empty_log_has_no_record(cluster: LogCluster) -> None:
+    purged(cluster).log_start = 4
+    assert await find(new_lookup(cluster), 50) is NoRecord.EMPTY_LOG
+    assert not cluster.fetches
+
+
+async def test_an_idle_tiered_log_is_not_fetched() -> None:
+    cluster = cluster_of("3.9")
+    (log,) = cluster.create("orders")
+    log.append_at(100, 200)
+    log.local_start = 2
+    assert await find(new_lookup(cluster), 900) is NoRecord.TIERED
+    assert not cluster.fetches
+
+
+async def test_a_failed_leader_fails_only_its_partitions(cluster: LogCluster) -> None:
+    for leader, log in enumerate(cluster.create("orders", 2), 1):
+        log.leader = leader
+        log.append_at(100)
+    cluster.unreachable.add(1)
+    results = await new_lookup(cluster).find([KEY, ("orders", 1)], 900)
+    assert isinstance(results[KEY], ConnectionLostError)
+    assert isinstance(results["orders", 1], NoRecord)
