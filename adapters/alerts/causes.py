@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterator, Mapping
+from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.alerts.model import BLIND, Sighting
@@ -59,7 +60,15 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
 """How long each kind of problem must last before its alert fires. Other kinds are notes and never alert."""
 BLIND_PENDING_S: Final = 30.0
 PARTLY_BLIND_PENDING_S: Final = 300.0
-NO_RESPONSE_YET: Final = "no response yet"
+
+
+class _Waiting(StrEnum):
+    """A reason for missing data that is not a failure. Compare it by identity."""
+
+    NO_RESPONSE_YET = "no response yet"
+
+
+NO_RESPONSE_YET: Final = _Waiting.NO_RESPONSE_YET
 PARTS: Final[Mapping[str, tuple[str, ...]]] = {
     "topics": ("topics", "some topics", MIN_ISR),
     "groups": ("groups",),

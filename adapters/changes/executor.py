@@ -245,9 +245,7 @@ class ChangeExecutor:
             raise
         except AdapterError as error:
             undone = OPERATIONS_BY_NAME[plan.operation].not_done_text(plan.change)
-            raise (
-                error if str(error).startswith(undone) else with_message(error, f"{undone}: {error}")
-            ) from error
+            raise (error if error._states_outcome else with_message(error, f"{undone}: {error}")) from error
 
     async def revert(self, applied: ChangePlan, change: Change) -> ChangeOutcome:
         """Plan and apply the change that ends a temporary change. Raises the same errors as `plan` and `apply`.

@@ -16,6 +16,7 @@ from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE, is_unsupported_re
 from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common._text_only_failures import reports_denial
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.frozen import frozen
 
@@ -235,7 +236,7 @@ def broker_location(broker: int) -> str:
 
 def is_denied_reason(reason: str | None) -> bool:
     """Return whether a reason that has no `FailureKind` reports a missing permission."""
-    return reason is not None and reason.startswith(("needs ", "requires ", "not authorized"))
+    return reason is not None and reports_denial(reason)
 
 
 @frozen

@@ -7,6 +7,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import StrEnum
 
+from ktui.adapters.common._text_only_failures import reports_refusal, reports_timeout
+
 
 class ConnectStep(StrEnum):
     """A stage of establishing a connection, used to report where it failed."""
@@ -47,11 +49,28 @@ class FailureKind(StrEnum):
     SERVER_CERTIFICATE = "server-certificate"
     LOGIN_TIMEOUT = "login-timeout"
     """The server responded to ApiVersions, but did not finish the SASL exchange."""
+    TUNNEL = "tunnel"
+    """A hop in front of the server failed, which says nothing about the server."""
+    CLOSED = "closed"
+    """The peer accepted the connection and closed it without a response, as a broker does at a connection limit."""
+    NOT_TLS = "not-tls"
+    """The peer responded to the TLS handshake in another protocol."""
+    SASL_REQUIRED = "sasl-required"
+    """The server closed an unauthenticated connection at its first request, so it may require SASL."""
+    OPEN_FILES = "open-files"
+    """ktui has reached its limit on open files."""
 
     @property
     def is_authentication(self) -> bool:
         """Return whether ktui and a running server failed to authenticate, which says nothing about its health."""
-        return self not in (self.OTHER, self.REFUSED, self.TIMEOUT, self.DENIED, self.UNSUPPORTED)
+        return not self._is_inconclusive and self not in (self.REFUSED, self.DENIED, self.UNSUPPORTED)
+
+    @property
+    def _is_inconclusive(self) -> bool:
+        """Return whether the cause may lie anywhere between ktui and the server."""
+        return self in (
+            self.OTHER, self.TIMEOUT, self.TUNNEL, self.CLOSED, self.NOT_TLS, self.SASL_REQUIRED, self.OPEN_FILES,
+        )  # fmt: skip
 
 
 class AdapterError(Exception):
@@ -59,6 +78,8 @@ class AdapterError(Exception):
 
     is_retriable = True
     kind = FailureKind.OTHER
+    _states_outcome = False
+    """Whether the message already says that a change was not applied."""
 
 
 class ConnectError(AdapterError):
@@ -83,10 +104,10 @@ class ConnectError(AdapterError):
 
 
 def _kind_from_text(step: ConnectStep, reason: str) -> FailureKind | None:
-    """Infer the kind for callers that have only text: tunnels, which relay it, and users of the released signature."""
-    if step is ConnectStep.CONNECT and "refused" in reason:
+    """Infer the kind for users of the released signature, in which it is optional. ktui always passes one."""
+    if step is ConnectStep.CONNECT and reports_refusal(reason):
         return FailureKind.REFUSED
-    return FailureKind.TIMEOUT if reason.startswith("no response within") else None
+    return FailureKind.TIMEOUT if reports_timeout(reason) else None
 
 
 class TunnelConnectError(ConnectError):
@@ -94,8 +115,8 @@ class TunnelConnectError(ConnectError):
     addresses.
     """
 
-    def __init__(self, address: str, reason: str) -> None:
-        super().__init__(address, ConnectStep.CONNECT, reason)
+    def __init__(self, address: str, reason: str, kind: FailureKind = FailureKind.TUNNEL) -> None:
+        super().__init__(address, ConnectStep.CONNECT, reason, kind)
         self.args = (reason,)
 
 
@@ -231,7 +252,7 @@ class ClusterMismatchError(ConnectError, WrongClusterError):
         clusters = f"belongs to cluster {found}, not {wanted}"
         clusters += " as required by --expect-cluster-id" if is_expected else ""
         advertised = "" if broker is None else f" (advertised by broker {broker})"
-        super().__init__(address, ConnectStep.PROTOCOL, clusters + advertised)
+        super().__init__(address, ConnectStep.PROTOCOL, clusters + advertised, FailureKind.OTHER)
         self.args = (f"{address}{advertised} {clusters}",)
 
     def advertised_by(self, broker: int) -> ClusterMismatchError:

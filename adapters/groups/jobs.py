@@ -12,7 +12,7 @@ from collections.abc import Callable, Coroutine
 from enum import StrEnum
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, FailureKind
 
 log = logging.getLogger(__name__)
 
@@ -48,6 +48,8 @@ class Jobs:
         self._done = done
         self._tasks: dict[CoordinatorJob, asyncio.Task[None]] = {}
         self._started_at: dict[CoordinatorJob, float] = {}
+        self._failure_kinds: dict[CoordinatorJob, FailureKind] = {}
+        """The kind of each job's failure, for as long as the `failed` callback runs."""
 
     @property
     def are_running(self) -> bool:
@@ -93,7 +95,9 @@ class Jobs:
         if error is None:
             self._done(job)
         elif isinstance(error, AdapterError):
+            self._failure_kinds[job] = error.kind
             self._failed(job, str(error))
+            del self._failure_kinds[job]
         else:
             log.error(
                 "Unexpected error while reading %s from broker %d", job.kind, job.broker, exc_info=error

@@ -328,7 +328,8 @@ class GroupPoller:
 
     def _handle_job_failed(self, job: CoordinatorJob, reason: str) -> None:
         """Record and publish a job's failure. A failed background poll only skips the broker for this cycle."""
-        fault = ReadFailure(job.kind, broker_location(job.broker), reason, time.time())
+        kind = self._jobs._failure_kinds.get(job)
+        fault = ReadFailure(job.kind, broker_location(job.broker), reason, time.time(), kind=kind)
         if job.kind is JobKind.LIST:
             self._store.take_availability(Availability(self.snapshot()))
             self._store.fail_list(job.broker, fault, self._live_broker_ids())

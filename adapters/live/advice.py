@@ -47,6 +47,10 @@ _HANDSHAKE_TIMEOUT_ADVICE: Final = (
     "check the network, the server's load and security.protocol, or raise --timeout"
 )
 """A wrong certificate or password causes a rejection, not a timeout."""
+_CONNECTION_LIMITS_ADVICE: Final = (
+    "If the settings are right, check the broker's max.connections.per.ip, and the connection_creation_rate quota "
+    "of this host"
+)
 _TUNNEL_ADVICE: Final = (
     (
         "Host key verification failed",
@@ -152,7 +156,8 @@ def connection_advice(
         return _match_advice(reason) or advertised_address_advice(address, also_at)
     if kind is FailureKind.TIMEOUT and step in (ConnectStep.TLS, ConnectStep.SASL):
         return _match_advice(reason) or _HANDSHAKE_TIMEOUT_ADVICE
-    return _ADVICE_BY_KIND.get(kind) or _match_advice(reason) or _ADVICE_BY_STEP[step]
+    advice = _ADVICE_BY_KIND.get(kind) or _match_advice(reason) or _ADVICE_BY_STEP[step]
+    return f"{advice}. {_CONNECTION_LIMITS_ADVICE}" if kind is FailureKind.CLOSED else advice
 
 
 def controller_advice(step: ConnectStep, reason: str, kind: FailureKind | None = None) -> str:

@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.identity import ClusterIdentity
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep
+from ktui.adapters.common.errors import ConfigError, ConnectError, ConnectStep, FailureKind
 
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.blocking.guard import Registrations
@@ -118,6 +118,7 @@ class ZooKeeperAccess:
                 str(self._ensemble),
                 ConnectStep.CONNECT,
                 f"no broker with a {self._protocol} listener is registered",
+                FailureKind.OTHER,
             )
         if identity is not None and found.cluster_id is not None:
             identity.pin(found.cluster_id)

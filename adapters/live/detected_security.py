@@ -13,13 +13,18 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.requests.sasl_handshake import enabled_mechanisms
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, NotSupportedError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectError,
+    ConnectStep,
+    FailureKind,
+    NotSupportedError,
+)
 from ktui.adapters.tunnels.tunnel import Tunnel
 from ktui.frozen import frozen
 
 _STAGGER_S: Final = 0.25
 _STEPS_AFTER_CONNECT: Final = (ConnectStep.TLS, ConnectStep.PROTOCOL)
-_NOT_TLS: Final = "does not use TLS"
 
 
 @frozen
@@ -85,7 +90,10 @@ async def _detect_via_zookeeper(
             detected = await _probe_brokers(found.brokers, tls, via, timeout_s)
             return DetectedSecurity(found.brokers, detected.has_tls, detected.mechanisms, str(ensemble))
     raise ConnectError(
-        str(ensemble), ConnectStep.CONNECT, "ZooKeeper is responding, but no broker is registered"
+        str(ensemble),
+        ConnectStep.CONNECT,
+        "ZooKeeper is responding, but no broker is registered",
+        FailureKind.OTHER,
     )
 
 
@@ -117,7 +125,8 @@ async def _probe_broker(
                 broker, Security(SecurityProtocol.SSL, tls=tls, via=via), timeout_s
             )
         except ConnectError as tls_failure:
-            raise failure if _NOT_TLS in tls_failure.reason else tls_failure from None
+            is_not_tls = tls_failure.kind in (FailureKind.NOT_TLS, FailureKind.CLOSED)
+            raise failure if is_not_tls else tls_failure from None
 
 
 async def _fetch_sasl_mechanisms(broker: Address, security: Security, timeout_s: float) -> tuple[str, ...]:

@@ -207,7 +207,11 @@ async def check_connection(
         versions = await client.on_broker(ApiKey.API_VERSIONS, address, api_versions)
         cluster_id = await client.on_broker(ApiKey.METADATA, address, read_cluster_id)
     except AdapterError as error:
-        failure = error if isinstance(error, ConnectError) else first_request_error(str(address), str(error))
+        failure = (
+            error
+            if isinstance(error, ConnectError)
+            else first_request_error(str(address), str(error), error.kind)
+        )
         before = _STEP_ORDER.index(failure.step) if failure.step in _STEP_ORDER else len(_STEP_ORDER)
         completed = tuple(step for step in _STEP_ORDER[:before] if _is_step_applicable(step, security))
         reason = failure.reason

@@ -60,6 +60,8 @@ class MetadataLogSource:
         )
         self._sink: EventSink = lambda events: None
         self._last_response_at: float | None = None
+        self._logged_failures: set[object] = set()
+        """The causes that were logged since the log was last live."""
         self._fault: str | None = None
         self._unreadable_warning: str | None = None
         self._backoff_s = MIN_BACKOFF_S
@@ -136,6 +138,7 @@ class MetadataLogSource:
     def _mark_live(self) -> None:
         """Reset the backoff, clear any reported failure, and mark the log as live."""
         self._backoff_s = MIN_BACKOFF_S
+        self._logged_failures.clear()
         if self._fault is not None:
             self._fault = None
             self._sink([SourceState(self._stamp(), WHAT, WHERE, None)])
@@ -145,7 +148,9 @@ class MetadataLogSource:
 
     def _handle_failure(self, error: AdapterError) -> None:
         """Log a failure, and fall back to polling if it persists or the controllers belong to another cluster."""
-        log.info("metadata log: %s", error)
+        if (cause := (type(error), error.kind)) not in self._logged_failures:
+            self._logged_failures.add(cause)
+            log.info("metadata log: %s", error)
         if isinstance(error, RequestError) and error.code == ErrorCode.INCONSISTENT_CLUSTER_ID:
             self._follower.must_load = True
             self._fall_back_to_polling("these controllers belong to another cluster")

@@ -16,6 +16,11 @@ _MONTH: Final = re.compile(r"\d ?(?:M|(?i:months?|mon?))(?![A-Za-z])", re.ASCII)
 """The pattern of months, which are rejected. `M` means month in many notations, so `6M` must not become six minutes.
 """
 EXAMPLES: Final = "7d, 36h, 90m, 10s, 500ms"
+_FORMAT_HINT: Final = f"expected a duration such as {EXAMPLES}"
+
+
+class _NotADurationError(ValueError):
+    """Raised for text that does not resemble a duration."""
 
 
 def collapse_whitespace(text: str) -> str:
@@ -29,7 +34,7 @@ def parse_duration_ms(text: str) -> int:
     if _MONTH.search(normalized):
         raise ValueError("use 5m for five minutes, or 30d for a month")
     if not normalized or _PART.sub("", normalized):
-        raise ValueError(f"expected a duration such as {EXAMPLES}")
+        raise _NotADurationError(_FORMAT_HINT)
     return round(sum(Decimal(count) * _unit_ms(unit) for count, unit in _PART.findall(normalized)))
 
 
@@ -38,5 +43,5 @@ def _unit_ms(word: str) -> int:
     unit = word.lower()
     unit = _UNIT_NAMES.get(unit.removesuffix("s"), unit)
     if unit not in _UNITS_MS:
-        raise ValueError(f"expected a duration such as {EXAMPLES}")
+        raise _NotADurationError(_FORMAT_HINT)
     return _UNITS_MS[unit]

@@ -12,7 +12,11 @@ from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
 from time import time as time_now
 from typing import Final
 
-from ktui.adapters.parsing.durations import EXAMPLES, collapse_whitespace, parse_duration_ms
+from ktui.adapters.parsing.durations import (
+    _NotADurationError,
+    collapse_whitespace,
+    parse_duration_ms,
+)
 
 TIME_FORMAT_HINT: Final = "expected a time such as 2026-11-23T13:00:00Z, yesterday 13:00, 13:00 or 2h ago"
 MAX_FUTURE: Final = timedelta(days=366)
@@ -125,8 +129,8 @@ def _parse_normalized(text: str, now_ms: int, zone: tzinfo | None) -> int:
         raise ValueError(TIME_FORMAT_HINT)
     try:
         return now_ms - parse_duration_ms(ago[1])
-    except ValueError as error:
-        raise ValueError(TIME_FORMAT_HINT if EXAMPLES in str(error) else str(error)) from None
+    except _NotADurationError:
+        raise ValueError(TIME_FORMAT_HINT) from None
 
 
 def _parse_epoch_ms(digits: str) -> int:

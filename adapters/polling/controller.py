@@ -11,6 +11,7 @@ import asyncio
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from enum import Enum, auto
 from math import inf
 from typing import Final
 
@@ -60,6 +61,15 @@ NO_NODE_RESPONDING: Final = "no broker or controller is responding"
 _CANNOT_AUTHENTICATE: Final = "ktui cannot authenticate"
 QuorumTarget = int | Address
 """A node to send DescribeQuorum to: a broker ID or a controller's address."""
+
+
+class _UnknownCause(Enum):
+    """Why the active controller is unknown."""
+
+    NO_LEADER = auto()
+    NO_RESPONSE = auto()
+    NO_ACCESS = auto()
+    """ktui cannot query the quorum, which says nothing about its state."""
 
 
 class ControllerPoller(Poller):
@@ -371,11 +381,11 @@ class ControllerPoller(Poller):
     def _report_unknown_controller(self) -> None:
         """Report that the controller and the quorum are unknown, with the reason."""
         stamp = self.state.stamp()
-        reason = self._unknown_reason()
-        is_absent = self.state.has_no_quorum = reason == NO_LEADER
-        if reason in (NO_LEADER, NO_NODE_RESPONDING):
+        cause, reason = self._unknown_reason()
+        is_absent = self.state.has_no_quorum = cause is _UnknownCause.NO_LEADER
+        if cause is not _UnknownCause.NO_ACCESS:
             self._on_quorum(None)
-        if reason == NO_NODE_RESPONDING:
+        if cause is _UnknownCause.NO_RESPONSE:
             self._last = None  # The cluster may come back recreated, with epochs starting at 1.
         event = self._leaderless_event() if is_absent else ControllerChanged(stamp, None, reason)
         self._emit_without_refresh(event, QuorumObserved(stamp, None))
@@ -408,19 +418,20 @@ class ControllerPoller(Poller):
         self.state.sink(events)
         self.is_decided.set()
 
-    def _unknown_reason(self) -> str:
-        """Return a message that explains why the controller is unknown."""
+    def _unknown_reason(self) -> tuple[_UnknownCause, str]:
+        """Return why the controller is unknown, and a message that explains it."""
         errors = list(self._errors.values())
         denied = next((error for error in errors if isinstance(error, _PERMANENT_ERRORS)), None)
         if denied is not None:
-            return "needs Describe on Cluster" if isinstance(denied, AuthorizationError) else str(denied)
+            reason = "needs Describe on Cluster" if isinstance(denied, AuthorizationError) else str(denied)
+            return _UnknownCause.NO_ACCESS, reason
         reached = [error for error in errors if not isinstance(error, ConnectError)]
         from_brokers = (error for node, error in self._errors.items() if isinstance(node, int))
         if not reached and any(error.kind.is_authentication for error in from_brokers):
-            return _CANNOT_AUTHENTICATE
+            return _UnknownCause.NO_ACCESS, _CANNOT_AUTHENTICATE
         if (reached or self._pending) and not self._is_cut_off():
-            return NO_LEADER
-        return NO_NODE_RESPONDING
+            return _UnknownCause.NO_LEADER, NO_LEADER
+        return _UnknownCause.NO_RESPONSE, NO_NODE_RESPONDING
 
     def _is_cut_off(self) -> bool:
         """Return whether nothing responds at all, so that unanswered requests say nothing about the quorum."""

@@ -26,8 +26,8 @@ from ktui.adapters.common.errors import (
     ClusterMismatchError,
     ConnectError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
-    TunnelConnectError,
 )
 from ktui.adapters.polling.configured_controllers import fetch_configured_controllers
 from ktui.adapters.polling.poller import Poller, PollState
@@ -140,28 +140,31 @@ class EachControllerPoller(Poller):
 
     async def _probe(self, controller: int | None, address: Address | None) -> ControllerProbe:
         """Query a controller, twice if it has just fallen silent, because an election keeps healthy voters busy."""
-        result = await self._query_controller(controller, address)
+        result, is_silent = await self._query_controller(controller, address)
         was_down = any(
             last.address == result.address and last.answers is False for last in self._last_results
         )
-        if result.reason == SILENT and not was_down:
-            return await self._query_controller(controller, address)
+        if is_silent and not was_down:
+            result, _ = await self._query_controller(controller, address)
         return result
 
-    async def _query_controller(self, controller: int | None, address: Address | None) -> ControllerProbe:
-        """Query one controller for the leader that it knows, and return the result or the reason for the failure."""
+    async def _query_controller(
+        self, controller: int | None, address: Address | None
+    ) -> tuple[ControllerProbe, bool]:
+        """Query one controller for the leader that it knows. Return the result, and whether it was silent."""
         if address is None:
-            return ControllerProbe(controller, None, None, reason="its address is unknown")
-        address_text = str(address)
+            return ControllerProbe(controller, None, None, reason="its address is unknown"), False
+        address_text, is_silent = str(address), False
         try:
             leader = await known_leader(self._link(address), cluster_id=self.state.expected_cluster_id)
         except AdapterError as error:
+            is_silent = _is_silence(error)
             result = ControllerProbe(
                 controller, address_text, is_node_responding(error), reason=short_failure_reason(error)
             )
         else:
             result = ControllerProbe(controller, address_text, True, leader_id=leader.id, epoch=leader.epoch)
-        return self._with_history(result)
+        return self._with_history(result), is_silent
 
     def _with_history(self, result: ControllerProbe) -> ControllerProbe:
         """Return the result with the time since which it has held and the controller's last known log end offset."""
@@ -193,7 +196,7 @@ def is_node_responding(error: AdapterError) -> bool | None:
 
     Return None if the failure is in the path to the node: the tunnel, DNS, or an address of another cluster.
     """
-    if isinstance(error, TunnelConnectError | ClusterMismatchError):
+    if error.kind in (FailureKind.TUNNEL, FailureKind.OPEN_FILES) or isinstance(error, ClusterMismatchError):
         return None
     if isinstance(error, ConnectError) and error.step is ConnectStep.NAME:
         return None
@@ -204,9 +207,13 @@ def is_node_responding(error: AdapterError) -> bool | None:
 
 def short_failure_reason(error: AdapterError) -> str:
     """Return the reason for an error without the address, which is shown separately."""
-    if isinstance(error, ConnectError):
-        return SILENT if error.is_silent else error.reason
-    return SILENT if isinstance(error, NoResponseError) else str(error)
+    if _is_silence(error):
+        return SILENT
+    return error.reason if isinstance(error, ConnectError) else str(error)
+
+
+def _is_silence(error: AdapterError) -> bool:
+    return error.is_silent if isinstance(error, ConnectError) else isinstance(error, NoResponseError)
 
 
 def _has_majority(probes: Sequence[ControllerProbe]) -> bool | None:

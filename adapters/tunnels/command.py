@@ -4,6 +4,7 @@ output.
 
 from __future__ import annotations
 
+import re
 import shlex
 import socket
 from functools import partial
@@ -11,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.errors import ConfigError, FailureKind
 from ktui.adapters.tunnels.redaction import redact_url_credentials
 from ktui.adapters.tunnels.relay_process import start_relay
 from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
@@ -54,6 +55,9 @@ class CommandTunnel(Tunnel):
         if code == 0:  # The server closed the connection. The protocol layer decides what that means.
             self._exit_reasons.pop(address, None)
             return
+        # A refusal that does not name the destination's port may come from a hop, such as a jump host.
+        is_refused = re.search(rf"(?i)\b{address.port}\b.*connection refused", stderr_line)
+        self._disconnect_kinds[address] = FailureKind.REFUSED if is_refused else FailureKind.TUNNEL
         outcome = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
         self._exit_reasons[address] = f"{self.label} {outcome}" + (f": {stderr_line}" if stderr_line else "")
 

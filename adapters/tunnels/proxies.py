@@ -10,20 +10,22 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.tunnels.login_gate import CredentialsRejectedError, LoginGate
 from ktui.adapters.tunnels.sockets import enable_keepalive, enable_nodelay
-from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
+from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError, _tunnel_error
 from ktui.frozen import frozen
 
 _SOCKS_NO_AUTH: Final = 0
 _SOCKS_PASSWORD_AUTH: Final = 2
+_SOCKS_REFUSED: Final = 5
 _SOCKS_REASONS: Final = {
     1: "general proxy failure",
     2: "connection not allowed by the proxy's rules",
     3: "network unreachable",
     4: "host unreachable, or its name does not resolve",
-    5: "connection refused",
+    _SOCKS_REFUSED: "connection refused",
     6: "timed out",
     7: "CONNECT is not supported",
     8: "address type not supported",
@@ -90,9 +92,11 @@ class Proxy(Tunnel):
     def _handshake(self, sock: socket.socket, address: Address) -> None:
         """Request a connection to the address from the proxy."""
 
-    def _unreachable_error(self, address: Address, reason: str) -> TunnelError:
+    def _unreachable_error(
+        self, address: Address, reason: str, kind: FailureKind = FailureKind.TUNNEL
+    ) -> TunnelError:
         """Build the error for an address that the proxy cannot reach."""
-        return TunnelError(f"the proxy {self._address} cannot reach {address}: {reason}")
+        return _tunnel_error(f"the proxy {self._address} cannot reach {address}: {reason}", kind)
 
     def _authentication_error(self) -> TunnelError | CredentialsRejectedError:
         """Build the error for missing or rejected proxy credentials."""
@@ -130,7 +134,8 @@ class SocksProxy(Proxy):
         sock.sendall(b"\x05\x01\x00" + _encode_socks_host(address.host) + address.port.to_bytes(2, "big"))
         _, code, _, address_type = self._read_exactly(sock, 4)
         if code:
-            raise self._unreachable_error(address, _SOCKS_REASONS.get(code, f"error {code}"))
+            kind = FailureKind.REFUSED if code == _SOCKS_REFUSED else FailureKind.TUNNEL
+            raise self._unreachable_error(address, _SOCKS_REASONS.get(code, f"error {code}"), kind)
         size = {1: 4, 4: 16}.get(address_type) or self._read_exactly(sock, 1)[0]
         self._read_exactly(sock, size + 2)
 

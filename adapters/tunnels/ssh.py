@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.errors import ConfigError, FailureKind
 from ktui.adapters.common.login_backoff import Clock, LoginBackoff
 from ktui.adapters.tunnels.relay_process import has_exited, last_line, wait_for_exit
 from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
@@ -344,7 +344,12 @@ class SshTunnel(Tunnel):
         master = self._master
         refusal = master.probe(address) if master is not None and master.is_alive() else None
         if master is None or not master.is_alive():
+            self._disconnect_kinds.pop(address, None)
             return self._connection_lost_message()
+        is_refused = (
+            "connection refused" in (refusal or "").lower()
+        )  # ssh reports the far end's error only as text.
+        self._disconnect_kinds[address] = FailureKind.REFUSED if is_refused else FailureKind.OTHER
         return refusal and f"{self._host} cannot reach {address}: {refusal}"
 
     def _connection_lost_message(self) -> str:

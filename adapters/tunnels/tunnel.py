@@ -9,6 +9,7 @@ from abc import ABC, abstractmethod
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import FailureKind
 from ktui.aliases import method_aliases
 
 _VALID_HOST: Final = re.compile(
@@ -19,6 +20,15 @@ _MAX_HOST_LENGTH: Final = 255
 
 class TunnelError(OSError):
     """Raised when a tunnel fails. The message names the hop that failed and the reason."""
+
+    kind = FailureKind.TUNNEL
+    """The cause. It is `TUNNEL` unless the tunnel works and has reported a failure of the destination."""
+
+
+def _tunnel_error(reason: str, kind: FailureKind) -> TunnelError:
+    error = TunnelError(reason)
+    error.kind = kind
+    return error
 
 
 @method_aliases(
@@ -37,6 +47,8 @@ class Tunnel(ABC):
     def __init__(self, label: str, written: str | None = None) -> None:
         self.label = label
         self.written = written or label
+        self._disconnect_kinds: dict[Address, FailureKind] = {}
+        """The kind that goes with the last `disconnect_reason` of each address."""
 
     def __repr__(self) -> str:
         return f"<via {self.label}>"
@@ -64,7 +76,11 @@ class Tunnel(ABC):
         if not isinstance(error, EOFError | ConnectionError | ssl.SSLEOFError):
             return error
         reason = self.disconnect_reason(address)
-        return error if reason is None else TunnelError(reason)
+        return (
+            error
+            if reason is None
+            else _tunnel_error(reason, self._disconnect_kinds.get(address, TunnelError.kind))
+        )
 
     def disconnect_reason(self, address: Address) -> str | None:
         """Return why the tunnel just dropped a connection to this address, or None if the server closed it.

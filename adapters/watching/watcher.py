@@ -226,7 +226,7 @@ class ClusterWatcher:
             self.orders.on_alert(alert)
         if changed_alerts:
             self.dispatch.wake()
-        if unavailable_reason != NO_RESPONSE_YET:
+        if unavailable_reason is not NO_RESPONSE_YET:
             self._update_history(sightings, now, is_unreadable=unavailable_reason is not None)
         self._update_health(picture, unavailable_reason, now)
 
@@ -325,5 +325,5 @@ class ClusterWatcher:
         before, self._reported[component] = self._reported.get(component), problem
         if problem is None and before is not None:
             self.orders.say(recovery_message)
-        elif problem is not None and problem != before and before in (None, NO_RESPONSE_YET):
+        elif problem is not None and problem != before and (before is None or before is NO_RESPONSE_YET):
             self.orders.say(problem)

@@ -11,6 +11,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     ZooKeeperConnectError,
 )
@@ -65,7 +66,9 @@ async def look_up_cluster(
     except TimeoutError:
         raise session.failure or session.timeout_error() from None
     except AuthorizationError as error:
-        raise ZooKeeperConnectError(str(ensemble), ConnectStep.PERMISSION, str(error)) from error
+        raise ZooKeeperConnectError(
+            str(ensemble), ConnectStep.PERMISSION, str(error), FailureKind.OTHER
+        ) from error
     finally:
         await session.close()
 
@@ -105,7 +108,7 @@ async def _read_cluster(session: ZkSession, ensemble: Ensemble, protocol: str) -
     ids = await session.children(BROKER_IDS)
     if ids is None:
         reason = f"no Kafka cluster found ({BROKER_IDS} does not exist); check the chroot"
-        raise ZooKeeperConnectError(str(ensemble), ConnectStep.PROTOCOL, reason)
+        raise ZooKeeperConnectError(str(ensemble), ConnectStep.PROTOCOL, reason, FailureKind.OTHER)
     node, controller = await session.get(CLUSTER_ID), await session.get(CONTROLLER)
     broker_ids = sorted(int(broker) for broker in ids if broker.isdecimal())
     nodes = decode_nodes(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in broker_ids]))

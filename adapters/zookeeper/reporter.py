@@ -6,6 +6,7 @@ import time
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
 from ktui.adapters.cluster.source import EventSink
+from ktui.adapters.common.errors import FailureKind
 from ktui.aliases import method_aliases
 
 WHERE = "zookeeper"
@@ -28,7 +29,9 @@ class SourceReporter:
         """Send events to the sink."""
         self._sink(events)
 
-    def set_fault(self, what: str, reason: str | None, *, blocks: bool = False) -> None:
+    def set_fault(
+        self, what: str, reason: str | None, *, blocks: bool = False, kind: FailureKind | None = None
+    ) -> None:
         """Set the reason why the part `what` cannot be read, or clear its fault if `reason` is None."""
         if self._reasons.get(what) == reason:
             return
@@ -36,7 +39,7 @@ class SourceReporter:
             del self._reasons[what]
         else:
             self._reasons[what] = reason
-        self._sink([SourceState(zookeeper_stamp(), what, WHERE, reason, blocks)])
+        self._sink([SourceState(zookeeper_stamp(), what, WHERE, reason, blocks, kind=kind)])
 
     def reason(self, what: str) -> str | None:
         """Return the reason for the open fault of the part `what`, or None if it has none."""

@@ -350,7 +350,8 @@ class ZooKeeperSource:
             self._report.set_fault(
                 VALUES, None if connection_reason else self._untrusted_data_reason(), blocks=True
             )
-            self._report.set_fault(CONNECTION, connection_reason, blocks=True)
+            kind = session.failure.kind if connection_reason and session.failure else None
+            self._report.set_fault(CONNECTION, connection_reason, blocks=True, kind=kind)
 
     def _connection_failure_reason(self, session: ZkSession) -> str | None:
         """Return why the session is disconnected or unresponsive, or None if no failure is known."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
@@ -47,8 +46,6 @@ from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Values
 from ktui.adapters.polling.scope import CHANGE, Scope
-
-_BEING_DELETED: Final = "is still being deleted"
 
 
 class CreateTopicOperation(Operation[CreateTopic]):
@@ -236,13 +233,25 @@ def _matches_request(topic: TopicDescription, change: CreateTopic) -> bool:
     return change.replication_factor is None or factors == {change.replication_factor}
 
 
+class _TopicBeingDeletedError(RequestError):
+    """Raised when a name is still taken by a topic that is marked for deletion."""
+
+    is_retriable = False
+
+
 def is_existing_topic_error(error: RequestError) -> bool:
     """Return whether a creation failed because the topic exists and is not about to disappear."""
-    return error.code == ErrorCode.TOPIC_ALREADY_EXISTS and _BEING_DELETED not in str(error)
+    return error.code == ErrorCode.TOPIC_ALREADY_EXISTS and not isinstance(error, _TopicBeingDeletedError)
 
 
 def _request_error(change: CreateTopic, result: ChangeResult) -> RequestError:
     """Convert a failed CreateTopics result into a RequestError."""
+    # Brokers use one error code for both cases, so only their message tells them apart.
+    if result.code == ErrorCode.TOPIC_ALREADY_EXISTS and "marked for deletion" in (result.message or ""):
+        text = (
+            f"{change.name} is still being deleted. Wait for the deletion to finish before reusing the name."
+        )
+        return _TopicBeingDeletedError(result.code, result.code_name, text)
     return refusal_error(result, f"{change.name} was not created", _error_message(change, result))
 
 
@@ -255,8 +264,6 @@ def _error_message(change: CreateTopic, result: ChangeResult) -> str | None:
                 f"Not authorized: creating {name} requires Create on the topic or on the cluster. Nothing was "
                 "created."
             )
-        case c if c == ErrorCode.TOPIC_ALREADY_EXISTS and "marked for deletion" in (result.message or ""):
-            return f"{name} {_BEING_DELETED}. Wait for the deletion to finish before reusing the name."
         case c if c == ErrorCode.TOPIC_ALREADY_EXISTS:
             return f"Topic {name} already exists. Nothing was created."
         case c if c == ErrorCode.INVALID_TOPIC_EXCEPTION:

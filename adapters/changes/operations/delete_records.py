@@ -17,7 +17,7 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.evidence import ChangeEvidence
+from ktui.adapters.changes.evidence import ChangeEvidence, _with_outcome
 from ktui.adapters.changes.groups.readers import read_unread_warnings
 from ktui.adapters.changes.mistaken_timestamps import reject_timestamp_offset
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, Operation, PlanContext
@@ -247,7 +247,9 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
         if not done and rejected:
             raise _request_error(change, next(iter(rejected.values())))
         if not done:
-            raise NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {reason}.")
+            raise _with_outcome(
+                NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {reason}.")
+            )
         return ChangeEvidence(
             lost, True, done=f"{summary}. Partition {index} failed: {reason}.", is_whole=False
         )

@@ -23,7 +23,7 @@ from ktui.adapters.changes.change import (
     PermissionTemplate,
     SubjectKind,
 )
-from ktui.adapters.changes.evidence import ChangeEvidence, Proof, with_message
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof, _with_outcome
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
@@ -209,7 +209,7 @@ class _FenceAttempts:
                 await best_effort(self.read_is_fenced())
                 return False
             if not self._may_be_applied and code not in _INCONCLUSIVE:
-                raise with_message(
+                raise _with_outcome(
                     error, f"{self.change.transactional_id} was not fenced: {error}"
                 ) from error
             self.lost = f"The coordinator did not confirm the new producer epoch ({error})."
@@ -322,14 +322,15 @@ async def _find_transaction(
         raise RequestError(code, code.name, f"{prefix}: no such transactional ID exists.")
     for error in results.values():
         if isinstance(error, NotSupportedError):
-            raise NotSupportedError(f"{prefix}: looking up a transactional ID requires Kafka 3.0 or later.")
+            raise _with_outcome(
+                error, f"{prefix}: looking up a transactional ID requires Kafka 3.0 or later."
+            )
         if isinstance(error, AuthorizationError | WrongClusterError):
-            raise with_message(error, f"{prefix}: {error}")
+            raise _with_outcome(error, f"{prefix}: {error}")
     for broker, error in results.items():
         if not (isinstance(error, RequestError) and error.code == ErrorCode.NOT_COORDINATOR):
-            raise NoResponseError(
-                f"{prefix}: broker {broker} may be its coordinator, but did not report it: {error}"
-            )
+            text = f"{prefix}: broker {broker} may be its coordinator, but did not report it: {error}"
+            raise _with_outcome(NoResponseError(text))
     text = f"{prefix}: no such transactional ID exists, or its coordinator is down or has just moved."
     raise RequestError(code, code.name, text)
 

@@ -88,7 +88,9 @@ class PreferredEndpoints:
         """Connect to the candidates with staggered starts, and return the first endpoint that succeeds."""
         candidates = [endpoint for endpoint in self._candidates() if endpoint.address not in excluded]
         if not candidates:
-            raise ConnectError("the cluster", ConnectStep.NAME, "no broker address is known")
+            raise ConnectError(
+                "the cluster", ConnectStep.NAME, "no broker address is known", FailureKind.OTHER
+            )
         loop = asyncio.get_running_loop()
 
         async def connect(endpoint: Endpoint) -> Endpoint:

@@ -103,5 +103,13 @@ class ConnectAttempt:
 
     def _finish(self, task: asyncio.Task[None]) -> None:
         del self._network.attempts[self]
-        if not task.cancelled() and (error := task.exception()) is not None:
-            log.info("%s", error)
+        if not task.cancelled():
+            self._log_change(task.exception())
+
+    def _log_change(self, error: BaseException | None) -> None:
+        """Log only an outcome that differs from the last one, so that retries do not rotate an outage's start away."""
+        node = self._network.node(self._address)
+        cause = (error.step, error.kind) if isinstance(error, ConnectError) else error and type(error)
+        if cause != node._logged_failure:
+            node._logged_failure = cause
+            log.info("%s", error or f"{self._address} is reachable again")

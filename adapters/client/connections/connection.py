@@ -15,6 +15,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from math import inf
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.authentication.certificate_validity import CertificateValidity, client_certificate_validity
@@ -68,6 +69,8 @@ __all__ = ["MAX_RESPONSE_BYTES", "Connection", "ConnectionOpener"]
 _CLOSED_ERRORS: Final = (EOFError, ConnectionResetError, BrokenPipeError, ssl.SSLEOFError)
 _STAGGER_S: Final = 1.0
 """How long an address may be silent before the next address of the same host name is tried in parallel."""
+_CLOSED_RETRY_DELAYS_S: Final = (0.05, 0.25)
+"""These can be short, because a broker holds a connection that exceeds a rate quota before it closes it."""
 _MAX_TIMEOUTS_AHEAD: Final = 2 * MAX_LOGIN_ATTEMPTS
 """A login gives up if this many time out while it waits for its turn, which is two full rounds."""
 
@@ -209,8 +212,7 @@ class ConnectionOpener:
         transport: Transport | None = None
         try:
             async with asyncio.timeout(timeout_s) as limit:
-                transport = await self._connect_transport(address, progress, timeout_s)
-                progress.handshake_s = loop.time() - started_at
+                transport = await self._connect_with_retries(address, progress, timeout_s)
                 if self.security.protocol.has_sasl:
                     progress.step, progress.waiting_since = ConnectStep.SASL, None
                     limit.reschedule(None)
@@ -262,6 +264,30 @@ class ConnectionOpener:
             return transport.is_password_sent and not self.logins.is_proven
 
         await logins.authenticate(address, log_in, may_be_wrong=may_be_wrong)
+
+    async def _connect_with_retries(
+        self, address: Address, progress: DialProgress, timeout_s: float
+    ) -> Transport:
+        """Call `_connect_transport`, and again if the peer closes the connection as a broker does at its limits.
+
+        No credentials have been sent at that point, so a retry is never another login.
+        """
+        loop, delays_s = asyncio.get_running_loop(), iter(_CLOSED_RETRY_DELAYS_S)
+        deadline = loop.time() + timeout_s
+        while True:
+            started_at = loop.time()
+            try:
+                transport = await self._connect_transport(address, progress, timeout_s)
+            except TRANSPORT_ERRORS as error:
+                kind = classify_connect_error(unwrap_error(error), progress.step, self.security)
+                delay_s = next(delays_s, inf) if kind is FailureKind.CLOSED else inf
+                # A retry that ran out of time would replace this error with a timeout.
+                if loop.time() + delay_s + 2 * (loop.time() - started_at) >= deadline:
+                    raise
+            else:
+                progress.handshake_s = loop.time() - started_at
+                return transport
+            await asyncio.sleep(delay_s)
 
     async def _connect_transport(
         self, address: Address, progress: DialProgress, timeout_s: float
@@ -322,7 +348,7 @@ class ConnectionOpener:
             if reason is not None:
                 return self._sasl_error(address, cause, reason)
         kind = classify_connect_error(cause, step, self.security)
-        is_certificate = kind is not None and kind.is_authentication
+        is_certificate = kind.is_authentication
         if is_certificate or step in (ConnectStep.TLS, ConnectStep.PROTOCOL):
             self._tls_reloader.record_failure()  # Some servers reject a certificate without an alert.
         if address in self.responded and isinstance(cause, _CLOSED_ERRORS) and not is_certificate:
@@ -364,7 +390,7 @@ class Connection:
         if not self.accepts_changes:
             self.abort()
             reason = "this controller's cluster ID cannot be verified, so ktui does not send changes to it"
-            raise ConnectError(str(self.address), ConnectStep.PROTOCOL, reason)
+            raise ConnectError(str(self.address), ConnectStep.PROTOCOL, reason, FailureKind.OTHER)
 
     @property
     def is_open(self) -> bool:
@@ -405,7 +431,9 @@ class Connection:
                 raise ProtocolError(f"{self.address}: {cause}") from None
             if not isinstance(cause, OSError | EOFError):
                 raise ProtocolError(f"{self.address}: malformed response") from None
-            raise ConnectionLostError(f"{self.address}: {self._transport.closing_reason(cause)}") from None
+            lost = ConnectionLostError(f"{self.address}: {self._transport.closing_reason(cause)}")
+            lost.kind = self._transport._closing_kind(cause)
+            raise lost from None
         self.responded_at, self.round_trip_s = time.monotonic(), max(self._transport.came_at - sent_at, 0.0)
         timing.record_timing(sent_at, self._transport.came_at)
         return response

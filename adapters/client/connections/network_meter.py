@@ -31,6 +31,8 @@ class NodeMeter:
         """The time spent on quick requests and connection attempts that timed out since the last response."""
         self.awaited: list[Connection] = []
         """The connection of each request in flight."""
+        self._logged_failure: object = None
+        """The cause of the last logged connection failure, or None if the node has been reached since."""
         self._round_trips: deque[float] = deque(maxlen=_SAMPLES)
         self._timed_out_at = -inf
 

@@ -32,6 +32,7 @@ from ktui.adapters.common.errors import (
     ClusterMismatchError,
     ConnectError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     NotSupportedError,
 )
@@ -127,7 +128,9 @@ class BrokerPool:
         """Open a dedicated connection to a known broker, outside the lanes. Raises ConnectError."""
         address = self.address_of(broker)
         if address is None:
-            raise ConnectError(f"broker {broker}", ConnectStep.NAME, "its address is unknown")
+            raise ConnectError(
+                f"broker {broker}", ConnectStep.NAME, "its address is unknown", FailureKind.OTHER
+            )
         try:
             connection = await self._open(address, timeout_s)
         except ConnectError as failure:
@@ -470,7 +473,9 @@ class NodeLink:
         """Return the endpoint at the node's current address. Raises ConnectError if the address is unknown."""
         address = self.address
         if address is None:
-            raise ConnectError(f"broker {self._node}", ConnectStep.NAME, "its address is unknown")
+            raise ConnectError(
+                f"broker {self._node}", ConnectStep.NAME, "its address is unknown", FailureKind.OTHER
+            )
         return self._pool.endpoint(address)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import errno
 import socket
 import ssl
 import string
@@ -13,8 +12,9 @@ from ktui.adapters.authentication.certificate_validity import client_certificate
 from ktui.adapters.authentication.credential_files import token_path
 from ktui.adapters.authentication.oauth import TokenError
 from ktui.adapters.authentication.security import AwsLogin, KerberosLogin, OAuthLogin, PasswordLogin, Security
+from ktui.adapters.common._text_only_failures import reports_step
 from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectStep, FailureKind
-from ktui.adapters.common.open_files import TOO_MANY_OPEN_FILES
+from ktui.adapters.common.open_files import TOO_MANY_OPEN_FILES, _is_out_of_files
 from ktui.adapters.common.password_hints import describe_stray_whitespace
 from ktui.adapters.tunnels.tunnel import TunnelError
 
@@ -72,7 +72,7 @@ def describe_connect_error(
         return ConnectStep.CONNECT, str(error)
     if isinstance(error, ssl.SSLError):
         return ConnectStep.TLS, _describe_tls_error(error, security)
-    if isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE):
+    if _is_out_of_files(error):
         return ConnectStep.CONNECT, TOO_MANY_OPEN_FILES
     if step is ConnectStep.NAME:
         return step, _describe_dns_error(error)
@@ -95,10 +95,12 @@ def describe_connect_error(
     return step, _lowercase_first(str(error)) or type(error).__name__
 
 
-def classify_connect_error(error: BaseException, step: ConnectStep, security: Security) -> FailureKind | None:
-    """Return the kind of a network or TLS error, or None for a tunnel's error, which is only text."""
+def classify_connect_error(error: BaseException, step: ConnectStep, security: Security) -> FailureKind:
+    """Return the kind of a network, tunnel or TLS error."""
     if isinstance(error, TunnelError):
-        return None
+        return error.kind
+    if _is_out_of_files(error):
+        return FailureKind.OPEN_FILES
     if isinstance(error, ConnectionRefusedError):
         return FailureKind.REFUSED
     if isinstance(error, ssl.SSLCertVerificationError):
@@ -108,7 +110,16 @@ def classify_connect_error(error: BaseException, step: ConnectStep, security: Se
     is_closed = step is ConnectStep.PROTOCOL and isinstance(error, EOFError | ConnectionError)
     if is_closed and _certificate_validity_problem(security) is not None:
         return FailureKind.CLIENT_CERTIFICATE
-    return FailureKind.OTHER
+    if isinstance(error, ssl.SSLError) and getattr(error, "reason", None) in _NOT_TLS:
+        return FailureKind.NOT_TLS
+    return FailureKind.CLOSED if _is_closed_at_once(error, step, security) else FailureKind.OTHER
+
+
+def _is_closed_at_once(error: BaseException, step: ConnectStep, security: Security) -> bool:
+    """Return whether the peer closed the connection at the first step in which it had to send something."""
+    if step is not (ConnectStep.TLS if security.protocol.has_tls else ConnectStep.PROTOCOL):
+        return False
+    return isinstance(error, EOFError | ConnectionError | ssl.SSLEOFError)
 
 
 def classify_sasl_error(error: BaseException, security: Security) -> FailureKind:
@@ -169,7 +180,7 @@ def describe_disconnect(error: BaseException, security: Security, *, is_first: b
     if not isinstance(error, EOFError | ConnectionResetError):
         return describe_connect_error(error, ConnectStep.CONNECT, security)[1]
     reason = "the connection was closed before the response arrived"
-    if not is_first or security.protocol.has_sasl:
+    if not _may_require_sasl(error, security, is_first=is_first):
         return reason
     return (
         f"{ConnectStep.SASL}: {reason}; the listener may require authentication (security.protocol is "
@@ -177,13 +188,17 @@ def describe_disconnect(error: BaseException, security: Security, *, is_first: b
     )
 
 
-def first_request_error(address: str, message: str) -> ConnectError:
-    """Return the failure of a connection's first request as a failure to connect, with the step of
-    `describe_disconnect`.
-    """
+def _may_require_sasl(error: BaseException, security: Security, *, is_first: bool) -> bool:
+    """Return whether a connection ended in the way in which a SASL listener ends an unauthenticated one."""
+    return is_first and not security.protocol.has_sasl and isinstance(error, EOFError | ConnectionResetError)
+
+
+def first_request_error(address: str, message: str, kind: FailureKind | None = None) -> ConnectError:
+    """Return the failure of a connection's first request as a failure to connect. `kind` is that of the failure."""
     reason, sasl = message.removeprefix(f"{address}: "), f"{ConnectStep.SASL}: "
-    step = ConnectStep.SASL if reason.startswith(sasl) else ConnectStep.PROTOCOL
-    return ConnectError(address, step, reason.removeprefix(sasl))
+    needs_sasl = reports_step(reason, ConnectStep.SASL) if kind is None else kind is FailureKind.SASL_REQUIRED
+    step = ConnectStep.SASL if needs_sasl else ConnectStep.PROTOCOL
+    return ConnectError(address, step, reason.removeprefix(sasl), kind)
 
 
 def printable(text: str) -> str:
@@ -255,8 +270,8 @@ def _describe_early_close(step: ConnectStep, security: Security) -> str:
     if step is ConnectStep.SASL:
         return "the connection was closed during authentication"
     return (
-        "the connection was closed without a response; this port is not Kafka, or it requires TLS "
-        f"(security.protocol is {security.protocol})"
+        "the connection was closed without a response; the broker is at a connection limit, or this port is not Kafka, "
+        f"or it requires TLS (security.protocol is {security.protocol})"
     )
 
 

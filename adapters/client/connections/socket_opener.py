@@ -49,7 +49,9 @@ class SocketOpener:
         """Return the error for a connection attempt that timed out at this step."""
         reason = f"no response within {timeout_s:.3g} s"
         if step is ConnectStep.NAME:
-            return ConnectError(str(address), step, f"does not resolve ({reason} from the DNS server)")
+            return ConnectError(
+                str(address), step, f"does not resolve ({reason} from the DNS server)", FailureKind.OTHER
+            )
         if step is ConnectStep.CONNECT and self._via is not None:
             return TunnelConnectError(
                 str(address), f"no response through {self._via.label} within {timeout_s:.3g} s"
@@ -85,7 +87,7 @@ async def _open_through_tunnel(
         opening.add_done_callback(_close_late_socket)
         raise
     if isinstance(outcome, TunnelError):
-        raise TunnelConnectError(str(address), str(outcome))
+        raise TunnelConnectError(str(address), str(outcome), outcome.kind)
     if isinstance(outcome, Exception):
         raise outcome
     return outcome

@@ -26,11 +26,15 @@ from ktui.adapters.client.connections.aiokafka_imports import (
 from ktui.adapters.client.connections.dial import DialProgress
 from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, wait_for_stream_end
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.connections.reasons import UnexpectedBytesError, describe_disconnect
+from ktui.adapters.client.connections.reasons import (
+    UnexpectedBytesError,
+    _may_require_sasl,
+    describe_disconnect,
+)
 from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
 from ktui.adapters.client.connections.socket_opener import SocketOpener
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectStep, ProtocolError
+from ktui.adapters.common.errors import ConnectStep, FailureKind, ProtocolError
 from ktui.adapters.common.secret import Secret
 from ktui.aliases import method_aliases
 
@@ -194,10 +198,25 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     def closing_reason(self, cause: BaseException) -> str:
         """Return why an established connection ended, with the likely cause if it ended right at the start."""
-        if isinstance(cause, EOFError):  # also raised for a request sent after the connection ended
-            cause = self._ended_by or cause
-        is_first = self._response_count == 1 and self._address not in self._connector.responded
-        return describe_disconnect(cause, self._connector.security, is_first=is_first)
+        return describe_disconnect(
+            self._closing_cause(cause), self._connector.security, is_first=self._is_unproven
+        )
+
+    def _closing_kind(self, cause: BaseException) -> FailureKind:
+        """Return the kind that goes with `closing_reason`."""
+        needs_sasl = _may_require_sasl(
+            self._closing_cause(cause), self._connector.security, is_first=self._is_unproven
+        )
+        return FailureKind.SASL_REQUIRED if needs_sasl else FailureKind.OTHER
+
+    def _closing_cause(self, cause: BaseException) -> BaseException:
+        """Return the error that ended the connection. EOFError is also raised for a request sent after that."""
+        return (self._ended_by or cause) if isinstance(cause, EOFError) else cause
+
+    @property
+    def _is_unproven(self) -> bool:
+        """Whether the node has never responded to anything but ApiVersions."""
+        return self._response_count == 1 and self._address not in self._connector.responded
 
     def abort(self) -> None:
         """Close the socket immediately, without waiting for the peer."""

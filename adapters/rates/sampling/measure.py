@@ -63,7 +63,8 @@ class _ClusterSample:
 
     def fail(self, what: str, where: str, error: AdapterError | str) -> None:
         """Record a failure or warning for a kind of data (`what`) at a location (`where`)."""
-        self.faults[what, where] = ReadFailure(what, where, str(error), time.time())
+        kind = None if isinstance(error, str) else error.kind
+        self.faults[what, where] = ReadFailure(what, where, str(error), time.time(), kind=kind)
 
 
 async def measure_rates(

@@ -15,8 +15,9 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectError, ConnectStep, ZooKeeperConnectError
+from ktui.adapters.common.errors import ConnectError, ConnectStep, FailureKind, ZooKeeperConnectError
 from ktui.adapters.common.formats import counted
+from ktui.adapters.common.open_files import _is_out_of_files
 from ktui.adapters.tunnels.sockets import enable_nodelay
 from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
 from ktui.adapters.zookeeper.connection.buffered_socket import BufferedSocket
@@ -56,7 +57,7 @@ class ConnectAttempts:
         suffix = (
             f" (and {counted(other_count, 'more address', 'more addresses')} failed)" if other_count else ""
         )
-        return ZooKeeperConnectError(furthest.address, furthest.step, furthest.reason + suffix)
+        return ZooKeeperConnectError(furthest.address, furthest.step, furthest.reason + suffix, furthest.kind)
 
     def timeout_error(self) -> ConnectError | None:
         """Return the error to report if the current attempt timed out now, or None if no attempt is in progress."""
@@ -64,7 +65,7 @@ class ConnectAttempts:
         if progress is None:
             return None
         return ZooKeeperConnectError(
-            str(progress.address), progress.step, describe_dial_timeout(progress.step)
+            str(progress.address), progress.step, describe_dial_timeout(progress.step), FailureKind.OTHER
         )
 
     def begin(self, address: Address, step: ConnectStep) -> None:
@@ -86,7 +87,7 @@ class ConnectAttempts:
                 error = self.via.explain_error(progress.address, error)
             step = ConnectStep.CONNECT if isinstance(error, TunnelError) else progress.step
             reason = describe_dial_error(error, step, is_tls=self.tls is not None)
-            failure = ZooKeeperConnectError(str(progress.address), step, reason)
+            failure = ZooKeeperConnectError(str(progress.address), step, reason, _dial_error_kind(error))
             self._failures = {**self._failures, progress.address: failure}
 
     def succeeded(self, sockaddr: tuple[str, int], name: str) -> None:
@@ -166,6 +167,14 @@ def server_version(
             response += chunk
         return (int(match[1]), int(match[2])) if match else None
     return None
+
+
+def _dial_error_kind(error: Exception) -> FailureKind:
+    if isinstance(error, TunnelError):
+        return error.kind
+    if _is_out_of_files(error):
+        return FailureKind.OPEN_FILES
+    return FailureKind.REFUSED if isinstance(error, ConnectionRefusedError) else FailureKind.OTHER
 
 
 def describe_dial_error(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:

@@ -38,6 +38,7 @@ from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectError,
     ConnectStep,
+    FailureKind,
     NoResponseError,
     ZooKeeperConnectError,
 )
@@ -289,7 +290,9 @@ class KazooSession(ZNodeReader):
 
     def timeout_error(self) -> ConnectError:
         """Return the error to report if the current connection attempt timed out now."""
-        no_response = ZooKeeperConnectError(str(self._ensemble), ConnectStep.CONNECT, "no response")
+        no_response = ZooKeeperConnectError(
+            str(self._ensemble), ConnectStep.CONNECT, "no response", FailureKind.OTHER
+        )
         return self._attempts.timeout_error() or no_response
 
     def _forward_kazoo_state(self, state: str) -> None:
@@ -337,7 +340,9 @@ class KazooSession(ZNodeReader):
         with contextlib.suppress(AuthorizationError):
             while await self._request_exists(self._ensemble.path("/"), watch=False) is None:
                 reason = f"the chroot {self._ensemble.chroot} does not exist in this ZooKeeper ensemble"
-                self._no_chroot = ZooKeeperConnectError(str(self._ensemble), ConnectStep.PROTOCOL, reason)
+                self._no_chroot = ZooKeeperConnectError(
+                    str(self._ensemble), ConnectStep.PROTOCOL, reason, FailureKind.OTHER
+                )
                 self._missed_chroot += 1
                 await asyncio.sleep(CHROOT_RETRY_INTERVAL_S)
         self._no_chroot, self._missed_chroot = None, 0

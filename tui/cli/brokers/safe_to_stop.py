@@ -18,7 +18,6 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     NotSupportedError,
     RequestError,
-    TunnelConnectError,
 )
 from ktui.adapters.common.formats import ids
 from ktui.adapters.live.advice import with_advice
@@ -100,7 +99,7 @@ def _is_transient(error: AdapterError) -> bool:
     The broker that was just restarted may be the only known address. Authentication failures are not retried.
     """
     if isinstance(error, ConnectError):
-        return (error.is_refused or error.is_silent) and not isinstance(error, TunnelConnectError)
+        return error.is_refused or error.is_silent
     return isinstance(error, NoResponseError)
 
 

@@ -19,7 +19,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import AdapterError, ConfigError, PromptRequiredError
+from ktui.adapters.common.errors import AdapterError, ConfigError, FailureKind, PromptRequiredError
 from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FILES, raise_open_file_limit
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster
@@ -237,7 +237,7 @@ async def _poll_cluster(
             if (silence := cluster.connection_error) is not None:
                 status.record_result(None, _failure_reason(silence, cluster.target))
             elif any(
-                TOO_MANY_OPEN_FILES in fault.reason
+                fault.kind is FailureKind.OPEN_FILES
                 for fault in (*report.snapshot.faults, *report.groups.faults)
             ):
                 status.record_result(None, _OUT_OF_FILES)

@@ -7,7 +7,7 @@ import time
 from collections.abc import Mapping
 
 from ktui.adapters.changes.reassignments.batched.journal import MoveState
-from ktui.adapters.changes.reassignments.batched.verdicts import CANCELLED_BY_OTHERS, Verdict
+from ktui.adapters.changes.reassignments.batched.verdicts import Verdict
 from ktui.adapters.client.types import TopicPartition
 
 
@@ -35,7 +35,7 @@ class CancellationWatch:
         """Examine the verdicts on all moves in flight."""
         running = [key for key, verdict in verdicts.items() if verdict.state is MoveState.RUNNING]
         self.note_started(running)
-        suspected = {key for key, verdict in verdicts.items() if verdict.reason == CANCELLED_BY_OTHERS}
+        suspected = {key for key, verdict in verdicts.items() if verdict.is_cancelled_by_others}
         if suspected - self.suspected:
             # A move that started just now, after all the cancelled ones, may have been missing from their list.
             since = self._running_since

@@ -7,7 +7,7 @@ import contextlib
 import time
 from typing import Final
 
-from ktui.adapters.changes.evidence import ChangeEvidence, with_message
+from ktui.adapters.changes.evidence import ChangeEvidence, _with_outcome
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.reassignments.batched.abandon import abandon_locked
 from ktui.adapters.changes.reassignments.batched.cluster_watch import read_view
@@ -53,7 +53,7 @@ async def run_moves(
             return await run.run()
         except AdapterError as error:
             if await run.discard_if_unstarted():
-                raise with_message(error, f"Nothing was reassigned: {str(error).rstrip('.')}.") from error
+                raise _with_outcome(error, f"Nothing was reassigned: {str(error).rstrip('.')}.") from error
             return stopped_evidence(file.journal, str(error))
 
 

@@ -29,7 +29,6 @@ from ktui.adapters.changes.reassignments.batched.requests import (
 )
 from ktui.adapters.changes.reassignments.batched.throttles import RunThrottles
 from ktui.adapters.changes.reassignments.batched.verdicts import (
-    CANCELLED_BY_OTHERS,
     NO_LEADER,
     Verdict,
     find_partition,
@@ -164,7 +163,7 @@ class MoveScheduler:
         undone = [
             move
             for move, verdict in verdicts
-            if verdict.state is MoveState.PENDING or verdict.reason == CANCELLED_BY_OTHERS
+            if verdict.state is MoveState.PENDING or verdict.is_cancelled_by_others
         ]
         self._journal.unordered |= await restore_order(self._context, undone)
         unsent = []
@@ -196,7 +195,7 @@ class MoveScheduler:
             if verdict.may_be_stale and not self._has_lasted(self._moves[key]):
                 continue
             self._doubted_since.pop(key, None)
-            if verdict.reason == CANCELLED_BY_OTHERS:
+            if verdict.is_cancelled_by_others:
                 firm.append((self._moves[key], self.cancellations.confirm(key, verdict)))
             elif verdict.state is not MoveState.RUNNING or key not in self._withdrawn:
                 firm.append((self._moves[key], verdict))

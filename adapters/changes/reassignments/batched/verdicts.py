@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
+from enum import StrEnum
 from typing import Final, NamedTuple
 
 from ktui.adapters.changes.reassignments.batched.cluster_watch import ClusterView
@@ -15,9 +16,17 @@ from ktui.adapters.placement.model import Move
 
 TOPIC_DELETED: Final = "the topic was deleted"
 TOPIC_RECREATED: Final = "the topic was deleted and recreated"
-CANCELLED_BY_OTHERS: Final = "someone else cancelled the reassignment"
 NO_LEADER: Final = "the partition has no leader to copy from"
 _MAX_NAMED: Final = 3
+
+
+class _SkipReason(StrEnum):
+    """A reason for skipping a move that the scheduler acts on."""
+
+    CANCELLED_BY_OTHERS = "someone else cancelled the reassignment"
+
+
+CANCELLED_BY_OTHERS: Final = _SkipReason.CANCELLED_BY_OTHERS
 
 
 class Verdict(NamedTuple):
@@ -27,6 +36,10 @@ class Verdict(NamedTuple):
     reason: str = ""
     may_be_stale: bool = False
     """Whether a broker with outdated metadata would lead to the same verdict."""
+
+    @property
+    def is_cancelled_by_others(self) -> bool:
+        return self.reason is _SkipReason.CANCELLED_BY_OTHERS
 
 
 def find_partition(topics: Mapping[str, TopicDescription], move: Move) -> Partition | None:

@@ -1,0 +1,131 @@
+"""Failed connections: whose fault they are, which are retried, and which are logged."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import sys
+from contextlib import suppress
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.authentication.security import (
+    PLAINTEXT,
+    Mechanism,
+    PasswordLogin,
+    Security,
+    SecurityProtocol,
+)
+from ktui.adapters.client.connections.attempt import ConnectAttempt
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.network_meter import NetworkMeter
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import ConnectError
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.live.advice import with_advice
+from ktui.adapters.polling.each_controller import is_node_responding
+from ktui.adapters.tunnels.command import CommandTunnel
+from ktui.adapters.tunnels.proxies import SocksProxy
+from tests.adapters.client.connections.stub import Stub, running, speaking
+from tests.support.network.strangers import closed_port
+from tests.support.patience import PROCESS_PATIENCE_S
+
+SASL_HANDSHAKE = 17
+
+
+class LimitedStub(Stub):
+    """A node that accepts and then closes its first connections, as a broker does at a connection limit."""
+
+    rejections = 0
+
+    def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        if self.connections < self.rejections:
+            self.connections += 1
+            writer.close()
+        else:
+            super()._accept(reader, writer)
+
+
+def unused_address() -> Address:
+    return parse_addresses(closed_port(), "test")[0]
+
+
+async def failure(address: Address, security: Security = PLAINTEXT) -> ConnectError:
+    with pytest.raises(ConnectError) as caught:
+        await ConnectionOpener(security).open(address, timeout_s=PROCESS_PATIENCE_S)
+    return caught.value
+
+
+async def test_a_proxy_that_is_down_says_nothing_about_the_broker() -> None:
+    via = SocksProxy("the proxy", unused_address(), None)
+    error = await failure(unused_address(), replace(PLAINTEXT, via=via))
+    assert (error.is_refused, error.kind.is_authentication, is_node_responding(error)) == (False, False, None)
+
+
+async def test_a_refusal_that_the_proxy_reports_is_the_brokers() -> None:
+    async def refuse(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        await reader.readexactly(3)
+        writer.write(b"\x05\x00")
+        await reader.readexactly(10)
+        writer.write(b"\x05\x05\x00\x01" + bytes(6))
+
+    async with speaking(refuse) as proxy:
+        error = await failure(unused_address(), replace(PLAINTEXT, via=SocksProxy("the proxy", proxy, None)))
+    assert (error.is_refused, is_node_responding(error)) == (True, False)
+
+
+@pytest.mark.parametrize(("port", "is_refused"), [("{port}", True), ("22", False)])
+async def test_a_commands_refusal_counts_only_for_the_brokers_port(port: str, is_refused: bool) -> None:
+    script = f"raise SystemExit('connect to {{host}} port {port}: Connection refused')"
+    via = CommandTunnel(f'{sys.executable} -S -c "{script}" {{port}}')
+    assert (await failure(unused_address(), replace(PLAINTEXT, via=via))).is_refused is is_refused
+
+
+async def test_a_connection_that_a_limit_closes_is_retried() -> None:
+    stub = LimitedStub()
+    stub.rejections = 2
+    async with running(stub):
+        (await ConnectionOpener(PLAINTEXT).open(stub.address, timeout_s=PROCESS_PATIENCE_S)).abort()
+    assert stub.connections == 3
+
+
+@pytest.mark.parametrize("protocol", [SecurityProtocol.PLAINTEXT, SecurityProtocol.SSL])
+async def test_a_lasting_limit_is_named_after_three_attempts(protocol: SecurityProtocol) -> None:
+    stub = LimitedStub()
+    stub.rejections = 99
+    async with running(stub):
+        error = await failure(stub.address, Security(protocol))
+    assert stub.connections == 3
+    assert "max.connections.per.ip" in with_advice(error)
+
+
+async def test_a_connection_closed_during_authentication_is_not_retried() -> None:
+    stub = Stub(versions={SASL_HANDSHAKE: (0, 1)}, closes_at=SASL_HANDSHAKE)
+    login = PasswordLogin(Mechanism.PLAIN, "alice", Secret("wrong"))
+    async with running(stub):
+        await failure(stub.address, Security(SecurityProtocol.SASL_PLAINTEXT, login=login))
+    assert (stub.connections, stub.keys()) == (1, [SASL_HANDSHAKE])
+
+
+async def test_only_changes_of_a_nodes_state_are_logged(caplog: pytest.LogCaptureFixture) -> None:
+    caplog.set_level(logging.INFO, "ktui.adapters.client.connections.attempt")
+    stub, network, opener = Stub(), NetworkMeter(), ConnectionOpener(PLAINTEXT)
+
+    async def connect_three_times() -> None:
+        for _ in range(3):
+            attempt = ConnectAttempt(stub.address, network, connect)
+            with suppress(ConnectError):
+                await attempt.wait(asyncio.get_running_loop().time() + PROCESS_PATIENCE_S)
+
+    async def connect():
+        connection = await opener.open(stub.address, timeout_s=PROCESS_PATIENCE_S)
+        connection.abort()
+        return connection
+
+    async with running(stub):
+        for change in (stub.stop, stub.restart, stub.stop):
+            await connect_three_times()
+            await change()
+        await connect_three_times()
+    assert ["refused" in message for message in caplog.messages] == [True, False, True]
