@@ -261,9 +261,10 @@ def _parse_aws_login(properties: PropertyValues, key: str, options: Mapping[str,
             key, "AWS IAM authentication requires an optional dependency; install 'kafka-ktui[msk-iam]'"
         )
     if "awsRoleExternalId" in options or "awsRoleAccessKeyId" in options:
-        raise properties.error(
+        raise properties._advised_error(
             _JAAS,
-            "awsRoleExternalId and awsRoleAccessKeyId are not supported; use an AWS profile instead",
+            "awsRoleExternalId and awsRoleAccessKeyId are not supported",
+            "; use an AWS profile instead",
         )
     return AwsLogin(
         options.get("awsProfileName"), options.get("awsRoleArn"), options.get("awsRoleSessionName")
@@ -277,8 +278,8 @@ def _parse_oauth_login(properties: PropertyValues, options: Mapping[str, str]) -
     url = properties.text(_TOKEN_URL)
     if url is None:
         _reject_unsupported_oauth(properties, options)
-        raise properties.error(
-            _TOKEN_URL, "required for OAUTHBEARER; set it to the URL of the token endpoint"
+        raise properties._advised_error(
+            _TOKEN_URL, "required for OAUTHBEARER", "; set it to the URL of the token endpoint"
         )
     scheme = urllib.parse.urlsplit(url).scheme
     if scheme not in ("https", "http", "file"):
@@ -316,10 +317,12 @@ def _reject_unsupported_oauth(properties: PropertyValues, options: Mapping[str, 
     for key, known in ((_HANDLER, (_DEFAULT_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
         name = _simple_class_name(properties.text(key))
         if name and name not in known:
-            raise properties.error(key, f"{name} is not supported; use {known[-1]} or remove the property")
+            raise properties._advised_error(
+                key, f"{name} is not supported", f"; use {known[-1]} or remove the property"
+            )
     if properties.text(_SIGNING_KEY) and not properties.text(_ASSERTION):
-        raise properties.error(
-            _SIGNING_KEY, f"ktui cannot sign assertions; provide a signed assertion with {_ASSERTION}"
+        raise properties._advised_error(
+            _SIGNING_KEY, "ktui cannot sign assertions", f"; provide a signed assertion with {_ASSERTION}"
         )
     if any(name.startswith("unsecuredLogin") for name in options):
         raise properties.error(_JAAS, "unsecured tokens (unsecuredLogin…) are not supported")

@@ -25,6 +25,14 @@ USUAL_ALIASES: Final = {"file": _FILE, "dir": _DIRECTORY, "directory": _DIRECTOR
 _MAX_SECRET_BYTES: Final = 1 << 20
 
 
+class _UnsupportedProviderError(ConfigError):
+    """Raised for a provider class that only Java can run. The advice suits only a client's own file."""
+
+    def __init__(self, problem: str, advice: str) -> None:
+        super().__init__(problem + advice)
+        self.problem, self.advice = problem, advice
+
+
 class ConfigProviders:
     """The config providers that some settings declare. The keys of `entries` must be lowercase."""
 
@@ -61,9 +69,9 @@ class ConfigProviders:
             raise ConfigError(f"the config provider {alias} is not listed in {PROVIDERS}")
         name = self._setting(alias, "class").rpartition(".")[2] or USUAL_ALIASES.get(alias, "")
         if name not in USUAL_ALIASES.values():
-            raise ConfigError(
-                f"the config provider {name or alias} is not supported. Set {PROVIDERS}.{alias}.class to "
-                f"Kafka's {_FILE}, {_DIRECTORY} or {_ENVIRONMENT}"
+            raise _UnsupportedProviderError(
+                f"the config provider {name or alias} is not supported",
+                f". Set {PROVIDERS}.{alias}.class to Kafka's {_FILE}, {_DIRECTORY} or {_ENVIRONMENT}",
             )
         return name
 

@@ -21,6 +21,8 @@ _ENTRY: Final = re.compile(rf"""(?=\S)(?:[^;"']|{_QUOTED})++;?""")
 _DEFINITION: Final = re.compile(r"""-D([\w.]+)==?("[^"]*"|'[^']*'|[^\s"']*)""")
 _EXPANSION: Final = re.compile(r"\$\{([\w.]+)\}")
 _FILE_URL: Final = re.compile(r"file:(?://(?:localhost)?(?=/))?(?P<path>.*)")
+_PASSWORD_MODULES: Final = ("PlainLoginModule", "ScramLoginModule")
+_CREDENTIALS: Final = ("username", "password")
 _MAX_FILE_BYTES: Final = 1 << 20
 
 
@@ -41,10 +43,11 @@ def kafka_opts_jaas_file() -> str | None:
 def read_login_module(path: str, sections: Sequence[str], preferred: str = "") -> LoginModule | None:
     """Return a login module from the first of the sections that the file has, or None if it has none of them.
 
-    `preferred` is the simple class name to choose in a section with several modules. Raises ConfigError.
+    `preferred` is the simple class name to choose in a section with several modules. As in Java, an empty section
+    counts as absent. Raises ConfigError.
     """
     bodies = dict(_SECTION.findall(strip_comments(read_text(path, largest=_MAX_FILE_BYTES))))
-    section = next((name for name in sections if name in bodies), None)
+    section = next((name for name in sections if bodies.get(name, "").strip()), None)
     if section is None:
         return None
     try:
@@ -52,7 +55,12 @@ def read_login_module(path: str, sections: Sequence[str], preferred: str = "") -
     except ConfigError as error:
         raise ConfigError(f"{path}: {section}: {error}") from None
     module = next((module for module in modules if module.short_name == preferred), modules[0])
-    return LoginModule(module.name, {name: _expand(value) for name, value in module.options.items()})
+    options = dict(module.options)
+    if module.short_name in _PASSWORD_MODULES:
+        # The modules of a section log in to one Java Subject, from which Kafka reads the username and password.
+        for other in (each for each in modules if each.short_name in _PASSWORD_MODULES):
+            options = {key: other.options[key] for key in _CREDENTIALS if key in other.options} | options
+    return LoginModule(module.name, {name: _expand(value) for name, value in options.items()})
 
 
 def _expand(value: str) -> str:

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from ktui.adapters.authentication.config_providers import ConfigProviders
+from ktui.adapters.authentication.file_formats import is_server_config, misread_reason
 from ktui.adapters.authentication.jaas import LoginModule, format_jaas
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key
@@ -65,6 +66,8 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
         None,
     )
     if misnamed_key is not None and _PROTOCOL not in normalized:
+        if is_server_config(normalized):  # The key belongs to a plugin, such as a metrics reporter.
+            raise ConfigError(f"{what} {misread_reason('', normalized)}")
         raise bad(
             misnamed_key,
             f"property names must have no prefix. Write each property on its own line, as in {_PROTOCOL}=…",

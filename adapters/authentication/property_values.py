@@ -8,7 +8,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TypeVar
 
-from ktui.adapters.authentication.config_providers import ConfigProviders
+from ktui.adapters.authentication.config_providers import ConfigProviders, _UnsupportedProviderError
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, java_trim, normalize_key, normalize_value
 from ktui.adapters.common.text_files import read_text
@@ -46,6 +46,8 @@ class PropertyValues:
         value = normalize_value(entry, self.where(key))
         try:
             return java_trim(self._providers.resolve(value)) or None
+        except _UnsupportedProviderError as error:
+            raise self._advised_error(key, error.problem, error.advice) from None
         except ConfigError as error:
             raise self.error(key, str(error)) from None
 
@@ -81,3 +83,7 @@ class PropertyValues:
     def error(self, key: str, reason: str) -> ConfigError:
         """Build a ConfigError that names the file, line and key."""
         return ConfigError(f"{self.where(key)}: {reason}")
+
+    def _advised_error(self, key: str, problem: str, advice: str) -> ConfigError:
+        """Build an `error` whose `advice`, which starts with punctuation, is to edit the file."""
+        return self.error(key, problem + advice)

@@ -8,6 +8,8 @@ from __future__ import annotations
 import os
 import re
 import socket
+import stat
+from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
@@ -22,11 +24,17 @@ from ktui.adapters.authentication.jaas_file import (
     read_login_module,
     system_properties,
 )
+from ktui.adapters.authentication.key_stores import StorePasswordError
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import Security, SecurityProtocol
 from ktui.adapters.common.addresses import Address, parse_addresses, split_addresses
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.common.java_properties import PropertyEntry, normalize_key, read_properties_variants
+from ktui.adapters.common.java_properties import (
+    PropertyEntry,
+    normalize_key,
+    read_properties,
+    read_properties_variants,
+)
 
 _JAAS: Final = "sasl.jaas.config"
 _PROTOCOL_MAP: Final = "listener.security.protocol.map"
@@ -37,20 +45,77 @@ _USUAL_JAAS_FILE: Final = "kafka_server_jaas.conf"
 _USUAL_DIRECTORIES: Final = (
     "/etc/kafka", "/etc/kafka/conf", "/opt/kafka/config", "/usr/local/kafka/config", "/opt/bitnami/kafka/config",
 )  # fmt: skip
+_GENERATED_FILES: Final = {
+    "/etc/kafka/kafka.properties": "/etc/kafka",
+    "/tmp/strimzi.properties": "/opt/kafka/config",
+}
+"""The files that Confluent's and Strimzi's images run, each with the directory that then holds only samples."""
+_USE_CLIENT_FILE: Final = (
+    "Leave the broker's file as it is. Instead of --server-config, use -b with a client listener and -c FILE"
+)
 _HOME_VARIABLES: Final = {"KAFKA_HOME": "config", "CONFLUENT_HOME": "etc/kafka"}
 
 
 def find_server_configs() -> list[str]:
-    """Return the paths of the `server.properties` files in the usual places, without reading them."""
+    """Return the paths of broker configurations in the usual places. A `server.properties` is not read."""
+    generated = {path: sample for path, sample in _GENERATED_FILES.items() if _is_generated_config(path)}
     homes = [
         f"{os.environ[name]}/{inside}" for name, inside in _HOME_VARIABLES.items() if os.environ.get(name)
     ]
+    samples = set(map(os.path.realpath, generated.values()))
     paths = (
         f"{directory}/{name}"
         for directory in (*homes, *_USUAL_DIRECTORIES)
+        if os.path.realpath(directory) not in samples
         for name in ("server.properties", "kraft/server.properties")
     )
-    return list({os.path.realpath(path): path for path in filter(os.path.isfile, paths)}.values())
+    return list(
+        {os.path.realpath(path): path for path in (*generated, *filter(os.path.isfile, paths))}.values()
+    )
+
+
+def _is_generated_config(path: str) -> bool:
+    """Return whether a file configures a broker and belongs to this user or root. Anyone can write to /tmp."""
+    try:
+        status = os.lstat(path)
+        is_trusted = stat.S_ISREG(status.st_mode) and status.st_uid in (0, os.geteuid())
+        return is_trusted and is_server_config([*map(normalize_key, read_properties(path))])
+    except (OSError, ConfigError):
+        return False
+
+
+class _BrokerValues(PropertyValues):
+    """A broker's settings as client properties. Errors never advise an edit, which could break the broker."""
+
+    def __init__(
+        self, entries: Mapping[str, PropertyEntry], path: str, in_file: Mapping[str, PropertyEntry]
+    ) -> None:
+        """`in_file` has the same entries under their full names, with any listener prefix."""
+        super().__init__(entries, path)
+        self._names = {entry.line: key for key, entry in in_file.items()}
+
+    def where(self, key: str) -> str:
+        entry = self._entries.get(key)
+        if entry is None or entry.line not in self._names:
+            return super().where(key)
+        return f"{self.what}: line {entry.line}: {self._names[entry.line]}"
+
+    def error(self, key: str, reason: str) -> ConfigError:
+        return super().error(key, f"{reason}. {_USE_CLIENT_FILE}")
+
+    def _advised_error(self, key: str, problem: str, advice: str) -> ConfigError:
+        return self.error(key, problem)
+
+    def security(self) -> Security:
+        """Return the TLS and SASL settings. Raises ConfigError."""
+        try:
+            return security_from_properties(self)
+        except StorePasswordError as error:
+            if self.text(error.setting):
+                raise
+            if self.text(generator := f"{error.setting}.generator"):
+                raise self.error(generator, "ktui cannot run password generators") from None
+            raise self.error(error.setting, "not in the file, so the store cannot be opened") from None
 
 
 class ServerProperties:
@@ -60,7 +125,7 @@ class ServerProperties:
         entries, as_java = read_properties_variants(path)
         self.path = path
         self._entries = {normalize_key(key): entry for key, entry in (as_java or entries).items()}
-        self._values = PropertyValues(self._entries, path)
+        self._values = _BrokerValues(self._entries, path, self._entries)
         if not is_server_config(self._entries):
             raise ConfigError(
                 f"{path} is not a broker's configuration: it has no node.id, broker.id or log.dirs. "
@@ -103,17 +168,19 @@ class ServerProperties:
     def broker_security(self) -> Security:
         """Return the settings with which the node connects to brokers."""
         entries = self._client_entries(self._broker_listener(), "sasl.mechanism.inter.broker.protocol")
-        if (PropertyValues(entries, self.path).text("ssl.client.auth") or "none").lower() == "none":
+        if (
+            _BrokerValues(entries, self.path, self._entries).text("ssl.client.auth") or "none"
+        ).lower() == "none":
             # The broker's private key is not needed, and the user may not be allowed to read it.
             entries = {key: entry for key, entry in entries.items() if not key.startswith("ssl.key")}
-        security = security_from_properties(PropertyValues(entries, self.path))
+        security = _BrokerValues(entries, self.path, self._entries).security()
         return replace(security, reread=lambda: ServerProperties(self.path).broker_security())
 
     def controller_security(self) -> Security:
         """Return the settings with which the node connects to controllers."""
         listener = next(iter(self._list(_CONTROLLER_LISTENERS)), "CONTROLLER").upper()
         entries = self._client_entries(listener, "sasl.mechanism.controller.protocol")
-        security = security_from_properties(PropertyValues(entries, self.path))
+        security = _BrokerValues(entries, self.path, self._entries).security()
         return replace(security, reread=lambda: ServerProperties(self.path).controller_security())
 
     def zookeeper_tls(self) -> dict[str, PropertyEntry]:
@@ -174,7 +241,9 @@ class ServerProperties:
             if module is None:
                 found = f"{file} has no KafkaServer section" if file else "no JAAS file was found"
                 advice = f"Name the broker's JAAS file with KAFKA_OPTS=-D{LOGIN_CONFIG}=FILE"
-                raise self._values.error(mechanism_prefix + _JAAS, f"not set, and {found}. {advice}")
+                raise ConfigError(
+                    f"{self._values.where(mechanism_prefix + _JAAS)}: not set, and {found}. {advice}"
+                )
             entries[_JAAS] = PropertyEntry(format_jaas(module), 0)
         return entries
 

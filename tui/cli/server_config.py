@@ -9,6 +9,7 @@ from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, 
 from ktui.adapters.authentication.server_properties import ServerProperties
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.zookeeper.connection.zk_sasl import _unusable_reason
 
 
 def with_server_config(target: ConnectionConfig, path: str) -> ConnectionConfig:
@@ -46,8 +47,8 @@ def server_config_notes(target: ConnectionConfig, path: str) -> Iterator[str]:
     yield f"Using the broker's own {used} from {path}. {mode}."
     if target.zookeeper and not target.zk_config:
         login = ServerProperties(path).zookeeper_login()
-        if login is not None and "password" not in login.options:
-            yield f"Reading ZooKeeper without SASL, because {login.short_name} is not supported there."
+        if login is not None and (reason := _unusable_reason(login)):
+            yield f"Reading ZooKeeper without SASL, because {reason}."
 
 
 def _describe_credentials(security: Security | None) -> str:

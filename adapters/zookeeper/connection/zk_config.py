@@ -29,7 +29,7 @@ from ktui.adapters.common.java_properties import (
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.tunnels.tunnel import Tunnel
-from ktui.adapters.zookeeper.connection.zk_sasl import INLINE, ZkSasl, parse_zk_sasl
+from ktui.adapters.zookeeper.connection.zk_sasl import INLINE, ZkSasl, _unusable_reason, parse_zk_sasl
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -117,8 +117,7 @@ def load_target_zk_config(target: ConnectionConfig) -> ZkConfig:
 
     server = ServerProperties(target.server_config)
     entries, login = server.zookeeper_tls(), server.zookeeper_login()
-    # ZooKeeper's client uses DIGEST-MD5 with any module that has a password. Brokers often name PlainLoginModule.
-    if login is not None and "password" in login.options:
+    if login is not None and _unusable_reason(login) is None:
         entries[INLINE] = PropertyEntry(format_jaas(LoginModule("DigestLoginModule", login.options)), 0)
     return replace(_build_config(entries, server.path), via=target.via)
 

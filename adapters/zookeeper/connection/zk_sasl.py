@@ -56,7 +56,7 @@ def parse_zk_sasl(given: Mapping[str, str], what: str) -> ZkSasl | None:
         credentials = _extract_credentials(module)
     except ConfigError as error:
         raise ConfigError(f"{what}: {key}: {error}") from error
-    if find_spec(_PACKAGE) is None:
+    if not _is_installed():
         raise ConfigError(
             f"{what}: {key}: SASL for ZooKeeper requires an optional dependency; install "
             "'kafka-ktui[zookeeper-sasl]'"
@@ -72,6 +72,18 @@ def _extract_credentials(module: LoginModule) -> ZkSasl:
     if not username or not password:
         raise ConfigError("the login module requires a username and a password")
     return ZkSasl(username, Secret(password))
+
+
+def _is_installed() -> bool:
+    return find_spec(_PACKAGE) is not None
+
+
+def _unusable_reason(module: LoginModule) -> str | None:
+    """Return why ktui cannot authenticate with a broker's own login module, or None if it can."""
+    # ZooKeeper's client uses DIGEST-MD5 with any module that has a password. Brokers often name PlainLoginModule.
+    if "password" not in module.options:
+        return f"{module.short_name} is not supported there"
+    return None if _is_installed() else "'kafka-ktui[zookeeper-sasl]' is not installed"
 
 
 def _read_jaas_section(path: str, name: str) -> LoginModule:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import click
 import pytest
 
+from ktui.adapters.authentication import server_properties
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
@@ -17,6 +19,7 @@ from ktui.tui.cli.connection_notes import connection_notes
 from ktui.tui.cli.options import add_connection_options
 from ktui.tui.cli.target import target_from_options
 from ktui.tui.profiles.config import config_path
+from tests.support.keytool_stores import STORES
 from tests.support.sample_files import write_samples
 
 SERVER = ("--server-config", "server.properties")
@@ -145,3 +148,91 @@ def test_credentials_that_only_the_controllers_get_are_named(options: tuple[str,
         "sasl.mechanism.controller.protocol=PLAIN"
     )
     assert "controller credentials (node)" in connection_notes(target(*SERVER, *options))[0]
+
+
+MODULES = "org.apache.kafka.common.security"
+PLAIN = f'{MODULES}.plain.PlainLoginModule required username="admin" password="x";'
+SASL = (
+    "listeners=SASL_PLAINTEXT://:1 security.inter.broker.protocol=SASL_PLAINTEXT "
+    "sasl.mechanism.inter.broker.protocol="
+)
+
+
+@pytest.mark.parametrize(
+    ("client", "notes"), [("", 0), ("DigestLoginModule required username=z password=z;", 1)]
+)
+def test_zookeeper_credentials_that_cannot_be_used_do_not_stop_a_command(
+    client: str, notes: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("ktui.adapters.zookeeper.connection.zk_sasl.find_spec", lambda _: None)
+    Path("kafka_server_jaas.conf").write_text(f"KafkaServer {{ {PLAIN} }}; Client {{ {client} }};")
+    found = server(f"{SASL}PLAIN zookeeper.connect=127.0.0.1:1")
+    assert load_target_zk_config(found).sasl is None
+    assert sum("zookeeper-sasl" in note for note in connection_notes(found)) == notes
+
+
+def test_login_modules_of_one_section_share_their_credentials() -> None:
+    Path("kafka_server_jaas.conf").write_text(
+        f"KafkaServer {{ {MODULES}.scram.ScramLoginModule required username=admin password=secret; "
+        f"{MODULES}.plain.PlainLoginModule required user_admin=secret; }};"
+    )
+    login = server(f"{SASL}PLAIN").security_for_brokers().login
+    assert (login.mechanism, login.username, login.password.reveal()) == ("PLAIN", "admin", "secret")
+
+
+@pytest.mark.parametrize(
+    ("mechanism", "setting", "others"),
+    [
+        (
+            "plain",
+            "sasl.jaas.config=${s:/f:k}",
+            "config.providers=s config.providers.s.class=a.SecurePassProvider",
+        ),
+        ("plain", "sasl.jaas.config=${env:KTUI_UNSET}", "config.providers=env"),
+        (
+            "oauthbearer",
+            "sasl.login.callback.handler.class=io.strimzi.JaasClientOauthLoginCallbackHandler",
+            r"listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config=OAuthBearerLoginModule\u0020required;",
+        ),
+    ],
+)
+def test_errors_name_the_full_key_and_advise_no_edit(mechanism: str, setting: str, others: str) -> None:
+    setting = f"listener.name.sasl_plaintext.{mechanism}.{setting}"
+    with pytest.raises(ConfigError) as caught:
+        server(f"{SASL}{mechanism} {setting} {others}")
+    message = str(caught.value)
+    assert setting.partition("=")[0] in message
+    assert "-c FILE" in message
+    assert not any(edit in message for edit in ("Set config.providers", "remove the property"))
+
+
+def test_a_brokers_file_with_a_metrics_reporter_gets_the_hint_for_server_config() -> None:
+    Path("server.properties").write_text("node.id=1\nconfluent.metrics.reporter.security.protocol=SASL_SSL")
+    with pytest.raises(ConfigError, match="--server-config"):
+        target("-c", "server.properties").security_for_brokers()
+
+
+def test_a_password_generator_is_named_as_the_cause() -> None:
+    with pytest.raises(ConfigError, match=r"ssl\.keystore\.password\.generator: .*-c FILE"):
+        server(
+            "listeners=SSL://:1 security.inter.broker.protocol=SSL ssl.client.auth=required "
+            f"ssl.keystore.location={STORES / 'rsa.p12'} ssl.keystore.password.generator=/bin/false"
+        )
+
+
+@pytest.mark.parametrize(
+    ("content", "is_own", "expected"),
+    [("node.id=1", True, "kafka"), ("acks=all", True, "server"), ("node.id=1", False, "server")],
+)
+def test_the_file_that_an_image_runs_replaces_the_sample(
+    content: str, is_own: bool, expected: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    Path("kafka.properties").write_text(content)
+    monkeypatch.setattr(server_properties, "_GENERATED_FILES", {"./kafka.properties": "."})
+    monkeypatch.setattr(server_properties, "_USUAL_DIRECTORIES", (".",))
+    monkeypatch.setattr(server_properties, "_HOME_VARIABLES", {})
+    if not is_own and os.geteuid() == 0:
+        os.chown("kafka.properties", 12345, -1)
+    elif not is_own:
+        monkeypatch.setattr(os, "geteuid", lambda: 12345)
+    assert server_properties.find_server_configs() == [f"./{expected}.properties"]
