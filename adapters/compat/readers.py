@@ -28,7 +28,8 @@ from ktui.adapters.records.reading.lookup import TopicLookup
 from ktui.adapters.records.reading.nearby import NearbyRecords
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_spec import Isolation
+from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailCounts, TailSnapshot
+from ktui.adapters.records.tail_spec import Isolation, TailSpec
 
 
 class _SingleLinkPool:
@@ -119,6 +120,15 @@ async def reach_back(run: TailContext, pool: BrokerPool, lookup: TopicLookup) ->
     """Move the start of a tail back by a number of records."""
     del lookup
     await adjust_starts_for_gaps(run, pool)
+
+
+def completion_message(unreadable: int, held_back: int = 0) -> str:
+    """Return the message for a tail that reached its end, mentioning unreadable batches or held-back records."""
+    counts, places = (
+        TailCounts(damaged=unreadable, held_back=held_back),
+        [PartitionPosition(0, 0, 0, 0, True)],
+    )
+    return TailSnapshot(TailSpec(""), counts=counts, places=places, stopped=StopReason.END).account.conclusion
 
 
 class Around:

@@ -6,7 +6,7 @@ A tail can read tens of thousands of records per second, but a screen shows only
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, repeat
 from typing import Final, NamedTuple, overload
 
@@ -125,6 +125,16 @@ class MixedRecords(Sequence[Record]):
     def topics(self) -> Iterator[str]:
         """Yield the topic name of each record without creating `Record` objects."""
         return (origin.topic for origin in self._origins)
+
+
+def _count_older(records: Iterable[Record], at_ms: int) -> int:
+    """Return the number of records with a timestamp before `at_ms`, without creating `Record` objects."""
+    items: Iterable[Record | RawRecord] = records
+    if isinstance(records, LazyRecords):
+        items = records.raws
+    elif isinstance(records, MixedRecords):
+        items = records._raws
+    return len([item for item in items if (at := item.timestamp) is not None and 0 <= at < at_ms])
 
 
 def _build_record(origin: BatchOrigin, raw: RawRecord) -> Record:

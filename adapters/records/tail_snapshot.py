@@ -4,113 +4,27 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
-from enum import StrEnum
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 
+from ktui.adapters.records._account import ReadAccount, account_for
+from ktui.adapters.records._tail_status import (
+    PartitionerEvidence,
+    PartitionPosition,
+    StopReason,
+    TailCounts,
+    TailState,
+)
 from ktui.adapters.records.query_spec import RecordCounts
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 
-
-class TailState(StrEnum):
-    """The current activity of a tail."""
-
-    STARTING = "starting"
-    """The tail is looking up partitions and offsets."""
-    SAMPLING = "sampling"
-    """The tail is reading a few records from every partition to detect the partitioner."""
-    READING = "reading"
-    """The tail has more records to read."""
-    WAITING = "waiting"
-    """The tail has caught up and is waiting for new records."""
-    ENDED = "ended"
-
-
-class StopReason(StrEnum):
-    """The reason that a tail ended."""
-
-    END = "end"
-    """The tail reached the end offsets that it found at the start."""
-    MAX = "max"
-    """The requested number of records matched."""
-    INTERRUPT = "interrupt"
-    """The tail was stopped by its user."""
-    DELETED = "deleted"
-    """The topic was deleted or recreated."""
-    FAILED = "failed"
-    """The tail cannot continue. `TailSnapshot.sentence` gives the reason."""
-
-
-@frozen
-class TailCounts:
-    """Exact counters for a tail, where `matched == shown + dropped` and `matched <= seen` always hold.
-
-    The first four counters apply to the current filter. When the filter changes, the retained records are
-    scanned again and counted as seen, and the tail continues from its position. The other counters run from the
-    start.
-    """
-
-    seen: int = 0
-    """The number of records read, whether they were decoded or skipped by a search. Aborted records and records
-    before the start position are not counted.
-    """
-    matched: int = 0
-    shown: int = 0
-    """The number of matched records that the snapshot holds or that were delivered to a consumer."""
-    dropped: int = 0
-    """The number of matched records evicted from the snapshot by the memory limit."""
-    behind: int = 0
-    """The number of offsets between the read positions and the ends of the partitions being read."""
-    held_back: int = 0
-    """The number of offsets blocked by an open transaction under read_committed isolation."""
-    lost: int = 0
-    """The number of offsets deleted, by retention or otherwise, before they could be read."""
-    damaged: int = 0
-    """The number of unreadable batches (bad checksum or malformed records). The snapshot's notes identify them."""
-    bytes: int = 0
-    """The total size of all fetch responses, including those for sampling."""
-    bytes_per_s: float = 0.0
-    """The fetch rate over the last few seconds."""
-    records_per_s: float = 0.0
-    """The rate of records seen over the last few seconds."""
-
-
-@frozen
-class PartitionerEvidence:
-    """What sampling suggests about how producers map keys to partitions. This is evidence, not proof."""
-
-    partitioner: str | None = None
-    """The name of the partitioner that explains every sample, or None if none does or none was sought."""
-    samples: int = 0
-    """The number of keyed records examined, from the head and tail of every partition and while reading."""
-    keys: int = 0
-    """The number of distinct keys among the samples."""
-    partition: int | None = None
-    """The only partition being read because of this evidence, or None if all that the filter allows are read."""
-    why_all: str | None = None
-    """The reason that all partitions are read although the filter names one key, or None if that is not the case."""
-    integer_bits: int | None = None
-    """The width of the keys, 32 or 64, if the samples look like binary integers, or else None."""
-
-
-@frozen
-class PartitionPosition:
-    """A tail's read position and status in one partition. Offsets are None until they are known."""
-
-    partition: int
-    start: int | None
-    position: int | None
-    """The offset of the next record to read."""
-    end: int | None
-    """The offset at which reading stops, or the latest reported end offset."""
-    is_read: bool
-    """False if the filter or the partitioner evidence excludes this partition."""
-    broker: int | None = None
-    """The broker being fetched from (the leader or a follower in our rack), or None if none is available."""
-    trouble: str | None = None
-    """A sentence that explains why the partition cannot currently be read."""
+__all__ = [
+    "PartitionPosition", "PartitionerEvidence", "RecordWindow", "StopReason", "TailCounts", "TailProgress",
+    "TailSnapshot", "TailState",
+]  # fmt: skip
 
 
 @frozen
@@ -222,7 +136,8 @@ class TailSnapshot:
     is_read_through: bool = False
     """Whether every record that existed at the start in the selected partitions has been examined.
 
-    This is False if nothing matched while partitions were skipped because of the partitioner evidence.
+    This is False if nothing matched while partitions were skipped because of the partitioner evidence. It is
+    derived from `account`.
     """
     topics: tuple[TailSnapshot, ...] = ()
     """In a multi-topic search, one snapshot per topic, without a window. These hold the positions and evidence."""
@@ -230,29 +145,28 @@ class TailSnapshot:
     """Sentences on why the filter may have missed records: undecodable data, encoded keys or a missing field."""
     groups: RecordCounts | None = None
     """The result so far, if the spec's query is a count."""
+    has_undecoded: bool = False
+    """Whether the filter may have missed records because it could not decode their keys or values."""
+
+    @cached_property
+    def account(self) -> ReadAccount:
+        """Return the account of what was read and what was missed."""
+        return account_for(self)
+
+    def with_conclusions(self) -> TailSnapshot:
+        """Return a copy with the fields that follow from the account: `is_read_through` and the final sentence."""
+        sentence = self.account.conclusion if self.stopped is StopReason.END else self.sentence
+        return replace(self, is_read_through=self.account.is_read_through, sentence=sentence)
 
     @property
     def why_incomplete(self) -> str | None:
         """Return why the matches may not be all that exist, or None if they are."""
-        topics, counts = self.topics or (self,), self.counts
-        reasons = {
-            "reading stopped before the end": any(
-                each.stopped not in (None, StopReason.END) for each in (self, *topics)
-            ),
-            "an open transaction holds records back": counts.held_back,
-            "records were deleted before they could be read": counts.lost,
-            "some batches could not be read": counts.damaged,
-            "only the key's inferred partition was read": not self.is_complete,
-            "some records were not read or could not be decoded": not all(
-                each.is_read_through for each in topics
-            ),
-        }
-        return next((reason for reason, applies in reasons.items() if applies), None)
+        return self.account.why_incomplete
 
     @property
     def count_qualifier(self) -> str:
         """Return the words before an incomplete count. Unread records can also replace or delete a key."""
-        if self.why_incomplete is None:
+        if self.account.is_complete:
             return ""
         return "about " if self.spec.query.latest_per_key else "at least "
 
@@ -263,12 +177,8 @@ class TailSnapshot:
 
     @property
     def is_complete(self) -> bool:
-        """Return whether no possible match was skipped, either by a partition guess or behind an open transaction."""
-        return (
-            self.evidence.partition is None
-            and not self.counts.held_back
-            and all(topic.is_complete and topic.stopped is not StopReason.FAILED for topic in self.topics)
-        )
+        """Return whether the result has every requested record."""
+        return self.account.is_complete
 
     @property
     def topics_without_matches(self) -> tuple[str, ...]:

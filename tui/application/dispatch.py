@@ -385,6 +385,7 @@ class CommandDispatcher:
             self._host.state.feed.submit(lambda cluster: cluster.switch_to_replacement())
         self._host.state.feed.retry_now()
         self._host.state.refresh()
+        self._host.pages.view.run_command("refresh")
         self._host.remark("Refreshing.")
 
     def _retry_zookeeper(self) -> None:

@@ -6,7 +6,7 @@ import heapq
 import marshal
 from collections import defaultdict
 from collections.abc import Iterator
-from operator import attrgetter
+from operator import attrgetter, countOf
 from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
@@ -16,12 +16,15 @@ from ktui.adapters.records.record import Record, TimestampType
 MAX_LATEST_BYTES: Final = 256 << 20
 _KEY_OVERHEAD: Final = 95
 _RECORD_OVERHEAD: Final = 45
+_OLDER: Final = b"<"
+"""The placeholder for a match that is only counted, and is older than the start time."""
 
 
 class LatestRecords:
     """The latest records that match. They are packed, because a `Record` takes three times the memory."""
 
-    def __init__(self, *, keeps_records: bool) -> None:
+    def __init__(self, *, keeps_records: bool, start_ms: int = 0) -> None:
+        self._start_ms = start_ms
         self._keeps_records = keeps_records
         self._partitions: dict[tuple[str, int], dict[bytes, bytes | None]] = defaultdict(dict)
         """The records in offset order. A key that does not match has None, to detect it in other partitions."""
@@ -49,7 +52,7 @@ class LatestRecords:
 
     def _pack(self, record: Record) -> bytes:
         if not self._keeps_records:
-            return b""
+            return _OLDER if 0 <= record.timestamp < self._start_ms else b""
         return marshal.dumps(
             (record.offset, record.timestamp, str(record.timestamp_type), record.value, record.headers)
         )
@@ -77,6 +80,10 @@ class LatestRecords:
             if packed:
                 offset, timestamp, kind, value, headers = marshal.loads(packed)
                 yield Record(topic, partition, offset, timestamp, TimestampType(kind), key, value, headers)
+
+    def count_older(self) -> int:
+        """Return the number of matches that were only counted and are older than the start time."""
+        return sum(countOf(held.values(), _OLDER) for held in self._partitions.values())
 
     def hints(self) -> Iterator[str]:
         """Yield sentences about the records that have no single latest value."""

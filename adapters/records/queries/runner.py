@@ -38,6 +38,7 @@ from ktui.adapters.records.search.start import Search
 from ktui.adapters.records.search.topics import is_multi_topic
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import Delivery, TailSpec
+from ktui.adapters.records.tail_start import Since
 
 Output = Callable[[Sequence[Record]], Awaitable[None]]
 _BATCH_RECORDS: Final = 500
@@ -68,11 +69,15 @@ class QueryRunner:
         self._fields = FieldReader(query.count_by or (), decoder)
         self._group_fields = FieldReader([field for field, _ in query.group], decoder)
         self._counter = GroupCounter(query.count_by or ())
-        self._latest = LatestRecords(keeps_records=not _is_total(spec)) if query.latest_per_key else None
+        start_ms = spec.start.at_ms if isinstance(spec.start, Since) else 0
+        latest = LatestRecords(keeps_records=not _is_total(spec), start_ms=start_ms)
+        self._latest = latest if query.latest_per_key else None
         self._filters: dict[str, Filter] = {}
         self._selects = query.latest_per_key or bool(query.group)
         self._matches: Counter[str] = Counter()
         """The number of results in each topic, if they are only some of the scan's matches."""
+        self._older = 0
+        """The number of those results that are older than the start time."""
         self._hints: tuple[str, ...] = ()
         self._error: Exception | None = None
         self._has_ended = False
@@ -152,6 +157,7 @@ class QueryRunner:
         self._hints = tuple(latest.hints())
         if _is_total(self._spec):
             self._matches.update(latest.matches)
+            self._older = latest.count_older()
             return
         limit = self._spec.max_records
         for batch in in_batches(latest):
@@ -167,6 +173,7 @@ class QueryRunner:
             records = await self._select_group(records)
         if self._selects:
             self._matches.update(record.topic for record in records)
+            self._older += self.state.count_older(records)
         if query.count_by is None:
             await self._output(records)
         elif query.count_by:
@@ -193,13 +200,14 @@ class QueryRunner:
         """Return a snapshot in which the query's results take the place of the scan's matches."""
         view = self.state.view()
         if self._selects:
-            view = self._with_results(view)
-        return replace(
+            view = self._with_results(replace(view, counts=replace(view.counts, older=self._older)))
+        view = replace(
             view,
             spec=replace(view.spec, filter=self._spec.filter),
             state=TailState.ENDED if self._has_ended else TailState.READING if view.stopped else view.state,
             hints=(*self._hints, *self._counter.hints(), *view.hints),
         )
+        return view.with_conclusions() if view.stopped is StopReason.END and self._has_ended else view
 
     def _with_results(self, view: TailSnapshot) -> TailSnapshot:
         names = [topic.spec.topic for topic in view.topics or (view,)]
@@ -213,15 +221,14 @@ class QueryRunner:
         is_final = not self._spec.query.latest_per_key or (
             self._has_ended and self.state.stopped is StopReason.END
         )
-        return replace(
+        view = replace(
             view,
             counts=replace(view.counts, matched=matched),
             topics=tuple(map(self._with_results, view.topics)),
             hints=tuple(dict.fromkeys((*view.hints, *hints))),
-            is_read_through=is_final
-            and view.is_read_through
-            and all(each.is_conclusive for each in matchers),
+            has_undecoded=view.has_undecoded or not all(each.is_conclusive for each in matchers),
         )
+        return view.with_conclusions() if is_final else replace(view, is_read_through=False)
 
 
 def in_batches(records: Iterable[Record]) -> Iterator[list[Record]]:
@@ -255,5 +262,7 @@ def _scan_spec(spec: TailSpec) -> TailSpec:
             delivery=Delivery.UNORDERED,
         )
     elif query.count_by is not None and spec.max_records is None:
-        spec = replace(spec, delivery=Delivery.COUNT_ONLY if _is_total(spec) else Delivery.UNORDERED)
+        # A batch header does not show how many of its records are older than the start time.
+        needs_records = not _is_total(spec) or isinstance(spec.start, Since)
+        spec = replace(spec, delivery=Delivery.UNORDERED if needs_records else Delivery.COUNT_ONLY)
     return spec if query.is_plain else replace(spec, reads_all_partitions=True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -16,6 +16,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.lazy_records import _count_older
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
 from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
 from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
@@ -24,6 +25,7 @@ from ktui.adapters.records.reading.time_order import TimestampMerger
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import (
     PartitionerEvidence,
+    PartitionPosition,
     StopReason,
     TailCounts,
     TailProgress,
@@ -31,6 +33,7 @@ from ktui.adapters.records.tail_snapshot import (
     TailState,
 )
 from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import Since
 from ktui.aliases import method_aliases
 
 _MAX_NOTES: Final = 20
@@ -89,7 +92,11 @@ class TailContext:
         """Wakes the coordinator."""
         self.is_dirty = True
         """True if the state has changed since the last snapshot."""
-        self.seen = self.matched = self.lost = self.bytes = self.damaged = 0
+        self.seen = self.matched = self.lost = self.bytes = self.damaged = self.older = 0
+        self.outage: str | None = None
+        """The reason that the topic's leaders cannot currently be found, which explains its failing partitions."""
+        self.has_lost_connection = False
+        """True if a fetch has got no response since the coordinator last checked."""
         self.has_undecoded = False
         """True if the filter met a key or value that it could not decode."""
         self._total_seen = 0
@@ -171,8 +178,20 @@ class TailContext:
     def reset_counts(self, looked_through: int) -> None:
         """Reset the counters after a change of filter or start. `looked_through` counts the refiltered records."""
         self.seen, self.matched = looked_through, self.receiver.shown
+        self.older = self.count_older(self.receiver.window())
         self.filter_revision += 1
         self.is_dirty = True
+
+    def count_older(self, records: Iterable[Record]) -> int:
+        """Return how many of the records are older than the start time, or 0 if the tail does not start at a time."""
+        start = self.spec.start
+        return _count_older(records, start.at_ms) if isinstance(start, Since) else 0
+
+    def _clear_losses(self) -> None:
+        """Reset the counts of deleted and corrupt data, which reading again will count again."""
+        self.lost = self.damaged = 0
+        for cursor in self.cursors.values():
+            cursor.lost = cursor.damaged = 0
 
     def reset_positions(self) -> None:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""
@@ -180,12 +199,11 @@ class TailContext:
         self.order.refilter(None)
         self.stopped = self.sentence = self.error = None
         self._notes = []
-        self.lost = 0
+        self._clear_losses()
         for cursor in self.cursors.values():
             cursor.start = cursor.position = cursor.stop = None
             cursor.last_epoch, cursor.is_added, cursor.is_out_of_range = -1, False, False
             cursor.pending_from = cursor.missing_start = cursor.why_start_unknown = None
-            cursor.lost = 0
         self.wake.set()
 
     @property
@@ -198,13 +216,14 @@ class TailContext:
         """Discard in-flight work and move every partition back to its start offset, for a new filter."""
         self.generation += 1
         self.order.refilter(None)
+        self._clear_losses()
         for cursor in self.cursors.values():
             cursor.position, cursor.last_epoch, cursor.pending_from = cursor.start, -1, None
         self.wake.set()
 
     def clear_topic_state(self) -> None:
         """Discard the topic ID, cursors and samples, because the topic may have been recreated."""
-        self.topic_id = self.learner = self.why_distrusted = None
+        self.topic_id = self.learner = self.why_distrusted = self.outage = None
         self.cursors.clear()
         self.update_evidence()
 
@@ -273,6 +292,7 @@ class TailContext:
         if limit is not None:
             records = records[: max(0, limit - self.matched)]
         self.matched += len(records)
+        self.older += self.count_older(records)
         self.is_dirty = True
         if records:
             self._is_delivering = True
@@ -316,6 +336,7 @@ class TailContext:
             bytes=self.bytes,
             bytes_per_s=self._byte_meter.per_s(self.bytes, now),
             records_per_s=self._record_meter.per_s(self._total_seen, now),
+            older=self.older,
         )
 
     def sample_rates(self) -> bool:
@@ -330,37 +351,34 @@ class TailContext:
 
     def view(self) -> TailSnapshot:
         """Return an immutable snapshot of the tail's current state."""
-        now = asyncio.get_running_loop().time()
         counts, interpreter = self.counts(), self.filter.interpreter
-        return TailSnapshot(
+        view = TailSnapshot(
             spec=self.spec,
             state=self.state,
             counts=counts,
             window=self.receiver.window(),
             evidence=self.evidence,
-            places=tuple(cursor.snapshot(now) for _, cursor in sorted(self.cursors.items())),
+            places=self._places(),
             progress=self._progress(counts.records_per_s),
             notes=tuple(self._notes),
             stopped=self.stopped,
             sentence=self.sentence,
             filter_revision=self.filter_revision,
-            is_read_through=self._is_read_through(),
+            has_undecoded=self.has_undecoded or not (interpreter is None or interpreter.is_conclusive),
             hints=() if interpreter is None else tuple(interpreter.explain(has_matches=bool(self.matched))),
         )
+        return view.with_conclusions()
 
-    def _is_read_through(self) -> bool:
-        """Return whether the search is conclusive: all initial records were scanned and no match can have been
-        missed.
-        """
-        is_first_match_pending = len(self.order) > 0 and not self.matched
-        selected = [cursor for cursor in self.cursors.values() if cursor.is_read]
-        if self.has_predicted_partition and not self.matched:
-            return False
-        if not selected or self.lost or self.damaged or self.has_undecoded or is_first_match_pending:
-            return False
-        if self.filter.interpreter is not None and not self.filter.interpreter.is_conclusive:
-            return False
-        return all(cursor.is_read_through for cursor in selected)
+    def _places(self) -> tuple[PartitionPosition, ...]:
+        """Return the position in each partition."""
+        now = asyncio.get_running_loop().time()
+        places = [cursor.snapshot(now) for _, cursor in sorted(self.cursors.items())]
+        if self.outage is not None:
+            places = [replace(place, trouble=self.outage) if place.trouble else place for place in places]
+        if len(self.order) and not self.matched:
+            # The first match still waits for its turn, so the result would wrongly look empty.
+            places = [replace(place, is_scanned=False) for place in places]
+        return tuple(places)
 
     def _progress(self, records_per_s: float) -> TailProgress:
         """Estimate the progress, total size and remaining time across the selected partitions."""

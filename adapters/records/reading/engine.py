@@ -19,6 +19,7 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
 )
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading._deletion import DeletionEvidence
 from ktui.adapters.records.reading.budget import prime_allocator
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
@@ -43,6 +44,7 @@ _UNKNOWN_TOPIC_GRACE_S: Final = 1.0
 """The time that a topic must be unknown to count as missing, because a broker may not know about it yet."""
 _GIVE_UP_AFTER_S: Final = 15.0
 """The time that a bounded tail waits for unreadable partitions once all others are done."""
+_NO_LEADER: Final = "there is currently no leader"
 _MAX_FAILURES_PER_EPOCH: Final = 5
 """The number of consecutive failures after which a lower leader epoch is accepted. By then, it is not just
 stale metadata.
@@ -68,6 +70,7 @@ class TailEngine:
         self._refreshed_at = 0.0
         self._unknown_since: float | None = None
         self._idle_since: float | None = None
+        self._deletion = DeletionEvidence()
 
     async def run(self) -> None:
         """Read, deliver records and publish snapshots until the tail ends or is cancelled."""
@@ -109,6 +112,7 @@ class TailEngine:
         self._readers.clear()
         self.state.clear_topic_state()
         self._refreshed_at, self._unknown_since, self._idle_since = 0.0, None, None
+        self._deletion = DeletionEvidence()
 
     async def _coordinate(self) -> None:
         """Refresh leaders, position partitions and start readers in a loop until the tail stops."""
@@ -165,28 +169,55 @@ class TailEngine:
         except AdapterError as error:
             if not context.cursors:
                 context.fail(error)
-            else:
-                context.note(f"Cannot find the partition leaders: {error}.")
+            self._unknown_since = None
+            self._deletion.interrupted()
+            self._set_outage(str(error))
             return
         finally:
             self._refreshed_at = _loop_time()
         if topic is None:
-            self._handle_unknown_topic()
+            await self._handle_unknown_topic()
         else:
-            self._unknown_since = None
+            self._unknown_since, context.has_lost_connection = None, False
+            self._deletion.found(topic, self._lookup.responder, _loop_time())
+            self._set_outage(None)
             self._apply_metadata(topic)
 
-    def _handle_unknown_topic(self) -> None:
-        """Stop the tail once the topic has been missing from metadata for the grace period."""
+    def _set_outage(self, reason: str | None) -> None:
+        """Set or clear the reason that the topic's leaders cannot be found."""
+        if reason != self.state.outage:
+            self.state.outage, self.state.is_dirty = reason, True
+
+    async def _handle_unknown_topic(self) -> None:
+        """Stop the tail if the topic never existed or was deleted. Otherwise, wait for the brokers to load it."""
         context, now = self.state, _loop_time()
         if self._unknown_since is None:
             self._unknown_since = now
+        self._deletion.missing(self._lookup.responder, now)
+        if context.has_lost_connection:
+            context.has_lost_connection = False
+            self._deletion.interrupted()
+        if not self._deletion.is_witnessed:
+            self._set_outage("the brokers do not report the topic, and may still be starting")
         if now - self._unknown_since < _UNKNOWN_TOPIC_GRACE_S:
             return
-        if context.cursors:
-            context.finish(StopReason.DELETED, f"Topic {context.spec.topic} was deleted.")
-        else:
+        if not context.cursors:
             context.fail(unknown_topic_error(context.spec.topic))
+        elif await self._is_deleted():
+            context.finish(StopReason.DELETED, f"Topic {context.spec.topic} was deleted.")
+
+    async def _is_deleted(self) -> bool:
+        """Return whether there is evidence that the topic, which a broker does not know, was deleted."""
+        deletion, cursors = self._deletion, self.state.cursors.values()
+        fetched = [cursor for cursor in cursors if cursor.is_read and not cursor.is_done]
+        if not (fetched and all(map(self._is_blocked, fetched))):
+            return False  # A leader still serves it.
+        if deletion.is_witnessed:
+            return True
+        if not (deletion.replicas <= self._lookup.live_brokers and deletion.is_check_due(_loop_time())):
+            return False
+        knows_others = await self._lookup.knows_only_other_topics()
+        return deletion.confirms(_loop_time(), knows_other_topics=knows_others)
 
     def _apply_metadata(self, topic: TopicDescription) -> None:
         """Update the partition cursors from topic metadata.
@@ -200,7 +231,7 @@ class TailEngine:
                 f"Topic {context.spec.topic} was deleted and recreated.",
             )
             return
-        context.topic_id = topic.id
+        context.topic_id = topic.id or context.topic_id
         before = len(context.cursors)
         for partition in topic.partitions:
             cursor = context.cursors.get(partition.index)
@@ -214,7 +245,7 @@ class TailEngine:
                 cursor.leader, cursor.leader_epoch = partition.leader, partition.leader_epoch
             cursor.needs_leader = False
             if partition.leader < 0:
-                cursor.trouble = "it currently has no leader"
+                cursor.trouble = _NO_LEADER
                 cursor.mark_waiting(_loop_time())
         absent = sorted((context.filter.partitions or frozenset()) - context.cursors.keys())
         if not before and absent:
@@ -291,7 +322,7 @@ class TailEngine:
         selected = [cursor for cursor in context.cursors.values() if cursor.is_read]
         remaining = [cursor for cursor in selected if not cursor.is_done or cursor.pending_from is not None]
         if not remaining and not context.is_delivering:
-            context.finish(StopReason.END, completion_message(context.damaged, context.counts().held_back))
+            context.finish(StopReason.END, "Reached the end.")
         elif remaining and all(cursor.is_truncated or self._is_blocked(cursor) for cursor in remaining):
             self._idle_since = now if self._idle_since is None else self._idle_since
             if now - self._idle_since > _GIVE_UP_AFTER_S:
@@ -355,17 +386,6 @@ class TailEngine:
             reader.abandon()
 
 
-def completion_message(unreadable: int, held_back: int = 0) -> str:
-    """Return the message for a tail that reached its end, mentioning unreadable batches and held-back records."""
-    batches = "1 batch" if unreadable == 1 else f"{unreadable:,} batches"
-    if held_back:
-        also = f", and {batches} could not be read" if unreadable else ""
-        return f"Records after the start of an open transaction were not read{also}."
-    if not unreadable:
-        return "All records were read."
-    return f"Reached the end, but {batches} could not be read."
-
-
 def unknown_topic_error(name: str) -> RequestError:
     """Build the error for a topic that does not exist or that the principal may not describe."""
     code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
@@ -380,7 +400,7 @@ class UnreadablePartitionsError(AdapterError):
     def __init__(self, cursors: list[PartitionCursor]) -> None:
         first = cursors[0]
         more = f" (and {len(cursors) - 1} more)" if len(cursors) > 1 else ""
-        reason = first.trouble or "it has no leader"
+        reason = first.trouble or _NO_LEADER
         super().__init__(f"Partition {first.partition}{more} could not be read to the end: {reason}.")
 
 

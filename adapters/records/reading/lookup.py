@@ -36,6 +36,10 @@ class TopicLookup:
         self._topic = topic
         self._timeout_s = timeout_s
         self._expected = expect_cluster_id
+        self.responder: Address | None = None
+        """The broker that sent the last response to `find`."""
+        self.live_brokers: frozenset[int] = frozenset()
+        """The brokers that this response listed."""
 
     async def find(self) -> TopicDescription | None:
         """Fetch the topic's metadata, or return None if the topic does not exist or is not visible to the principal.
@@ -51,6 +55,7 @@ class TopicLookup:
                 f"the cluster ID is {cluster_id}, but --expect-cluster-id is {self._expected}"
             )
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in brokers})
+        self.responder, self.live_brokers = link.address, frozenset(broker.id for broker in brokers)
         code = response.topic_errors.get(self._topic, 0)
         if code in NO_SUCH_TOPIC:
             return None
@@ -61,6 +66,16 @@ class TopicLookup:
             if state is None
             else TopicDescription(state.name, state.id, state.is_internal, tuple(partitions(state.table)))
         )
+
+    async def knows_only_other_topics(self) -> bool:
+        """Return whether the broker lists topics, but not this one. An error counts as no."""
+        link = self._pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s)
+        try:
+            response = await run_steps(MetadataDecoder().decode_named(await fetch_metadata(link, None)))
+        except AdapterError:
+            return False
+        names = {*(topic.name for topic in response.topics), *response.topic_errors}
+        return bool(names) and self._topic not in names
 
     async def offsets(
         self,

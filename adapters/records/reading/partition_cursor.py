@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.client.requests.fetch_wire import NOTHING
-from ktui.adapters.common.formats import and_more
+from ktui.adapters.records._account import name_partitions
 from ktui.adapters.records.tail_snapshot import PartitionPosition
 from ktui.aliases import method_aliases
 
@@ -89,6 +89,8 @@ class PartitionCursor:
     """The reason that the offset for the start time is unknown, which makes the read incomplete."""
     lost: int = 0
     """The number of offsets that were deleted before they could be read."""
+    damaged: int = 0
+    """The number of batches that could not be read."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -137,9 +139,10 @@ class PartitionCursor:
         """Return the number of offsets that an open transaction makes unreadable."""
         if not self.is_read or self.end is None or self.high_watermark is None:
             return 0
+        blocked_from = max(self.end, self.start or 0)
         if self.stop is None or self.first_end is None:
-            return max(0, self.high_watermark - self.end)
-        return max(0, min(self.high_watermark, self.first_end) - self.end)
+            return max(0, self.high_watermark - blocked_from)
+        return max(0, min(self.high_watermark, self.first_end) - blocked_from)
 
     def is_awaited(self, now: float) -> bool:
         """Return whether this partition may soon produce records older than those of other partitions."""
@@ -201,12 +204,15 @@ class PartitionCursor:
             self.is_read,
             node if node >= 0 else None,
             self.trouble,
+            self.is_read_through,
+            self.held_back,
+            self.lost,
+            self.damaged,
+            self.missing_start,
+            self.why_start_unknown,
         )
 
 
 def format_partitions(partitions: Sequence[int]) -> str:
     """Format a list of partitions as `Partition 3` or `Partitions 0, 1, 2, 3, 4, 5 and 3 more`."""
-    if len(partitions) == 1:
-        return f"Partition {partitions[0]}"
-    more = and_more(len(partitions) - 6)
-    return f"Partitions {', '.join(map(str, partitions[:6]))}{more}"
+    return name_partitions(partitions).capitalize()

@@ -187,6 +187,7 @@ class BrokerReader:
             context.fail(error)
             return None
         except AdapterError as error:
+            context.has_lost_connection = True
             self._mark_failed(cursors, str(error))
             return None
         except TimeoutError:
@@ -410,8 +411,7 @@ class BrokerReader:
                     await step.missing.over()
                 context.count_seen(step.seen)
                 if step.damage is not None:
-                    context.damaged += 1
-                    context.note(f"{step.damage[:1].upper()}{step.damage[1:]}.")
+                    self._report_damage(job.partition, step.damage)
                 if step.matched or job.counts_only:
                     await self._pass_on_matches(job, step)
                 if pace.is_over():
@@ -425,6 +425,14 @@ class BrokerReader:
                 if cursor.is_done or (cursor.is_caught_up and context.is_guess_unconfirmed):
                     context.wake.set()
         recycle_buffer(jobs[0].data)
+
+    def _report_damage(self, partition: int, damage: str) -> None:
+        """Count an unreadable batch, and add a note that identifies it."""
+        context = self._context
+        context.damaged += 1
+        if (cursor := context.cursors.get(partition)) is not None:
+            cursor.damaged += 1
+        context.note(f"{damage[:1].upper()}{damage[1:]}.")
 
     async def _pass_on_matches(self, job: ScanJob, step: ScanStep) -> None:
         context = self._context

@@ -15,7 +15,6 @@ from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.record_buffer import RecordQueue
 from ktui.adapters.records.reading.start import TailedCluster, fetch_nearby_records, stream_tail
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_snapshot import StopReason
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import Offset
 from ktui.aliases import method_aliases
@@ -74,8 +73,7 @@ async def find_newer_records(cluster: TailedCluster, record: Record) -> NewerRec
             async with asyncio.timeout(SCAN_TIMEOUT_S):
                 async for batch in records:
                     last.extend(batch[-_MAX_RETAINED:])
-    counts = engine.state.counts()
-    has_missed = bool(counts.lost or counts.damaged or counts.held_back)
-    is_all = engine.state.stopped is StopReason.END and not has_missed
+    view = engine.state.view()
+    counts, is_all = view.counts, view.account.is_complete
     cursor = engine.state.cursors.get(record.partition)
     return NewerRecords(counts.matched, tuple(last), is_all, cursor.position if is_all and cursor else None)

@@ -71,7 +71,7 @@ class SearchContext(TailContext):
                 topic.is_dirty, self._snapshots[name] = False, topic.view()
         snapshots = tuple(self._snapshots[name] for name in self.topics)
         own, counts = super().view(), self._total_counts([snapshot.counts for snapshot in snapshots])
-        return replace(
+        view = replace(
             own,
             state=self.state if self.state is TailState.ENDED else _least_advanced_state(snapshots),
             counts=counts,
@@ -84,6 +84,7 @@ class SearchContext(TailContext):
                 ]
             ),
         )
+        return view.with_conclusions()
 
     def _total_counts(self, counts: Sequence[TailCounts]) -> TailCounts:
         """Return the search's counters, with the read statistics summed over all topics."""
@@ -93,6 +94,7 @@ class SearchContext(TailContext):
             matched=sum(topic.matched for topic in counts),
             behind=sum(topic.behind for topic in counts),
             held_back=sum(topic.held_back for topic in counts),
+            older=self.older + sum(topic.older for topic in counts),  # Counted by whichever delivers.
             lost=sum(topic.lost for topic in counts),
             damaged=sum(topic.damaged for topic in counts),
             bytes=sum(topic.bytes for topic in counts),

@@ -24,7 +24,7 @@ from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.delivery import deliver_records
-from ktui.adapters.records.reading.engine import TailEngine, completion_message
+from ktui.adapters.records.reading.engine import TailEngine
 from ktui.adapters.records.reading.reader import FETCH_TIMEOUT_S
 from ktui.adapters.records.reading.record_buffer import RecordBuffer, RecordQueue
 from ktui.adapters.records.reading.start import (
@@ -156,12 +156,7 @@ class Search:
         if context.stopped is not None:
             return
         if not failed:
-            counts = [topic.counts() for topic in context.topics.values()]
-            damaged, held_back = (
-                sum(topic_counts.damaged for topic_counts in counts),
-                sum(topic_counts.held_back for topic_counts in counts),
-            )
-            context.finish(StopReason.END, completion_message(damaged, held_back))
+            context.finish(StopReason.END, "Reached the end.")
             return
         context.error = next((topic.error for topic in failed if topic.error is not None), None)
         reason = StopReason.DELETED if context.error is None else StopReason.FAILED

@@ -76,7 +76,8 @@ _TWO_KEY_OPTIONS = "--key and --key-regex cannot be used together. Move one of t
     "start",
     metavar="POSITION",
     help="Where to start: earliest, latest, -N (the last N records of each partition), +OFFSET, or a time "
-    "such as 2026-01-31T12:00, 'yesterday 12:00', 12:00 or 5m (ago). The default time zone is UTC.  "
+    "such as 2026-01-31T12:00, 'yesterday 12:00', 12:00 or 5m (ago). The default time zone is UTC. A time "
+    "only selects the first offset: add --where 'time>=TIME' to exclude older records that follow it.  "
     "[default: latest with -f, otherwise earliest]",
 )
 @click.option(

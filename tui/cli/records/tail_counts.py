@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 
 from ktui.adapters.records.query_spec import Absence, GroupCount, RecordCounts, RecordField
 from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_start import Since
 from ktui.tui.exports.csv_table import csv_lines
 from ktui.tui.exports.record_fields import field_title, group_cells, group_labels, value_json
 from ktui.tui.text.sanitise import safe
@@ -17,9 +18,9 @@ _MAX_PADDED_WIDTH = 60
 
 def count_output(counts: RecordCounts, view: TailSnapshot, *, as_json: bool, as_csv: bool) -> Iterator[str]:
     """Yield the output in pieces, because a copy of all rows would double the memory."""
-    fields, is_complete = view.spec.query.count_by or (), view.why_incomplete is None
+    fields = view.spec.query.count_by or ()
     if as_json:
-        yield from _json_pieces(counts, fields, is_complete=is_complete)
+        yield from _json_pieces(counts, fields, view)
     elif as_csv:
         groups = counts.groups if fields else [GroupCount((), counts.total)]
         rows = ([*group_cells(group, counts), group.records] for group in groups)
@@ -27,7 +28,7 @@ def count_output(counts: RecordCounts, view: TailSnapshot, *, as_json: bool, as_
         yield from (f"{line}\n" for line in (map(safe, lines) if sys.stdout.isatty() else lines))
     elif fields:
         yield from _table_lines(counts, fields)
-        if not is_complete:
+        if not view.account.is_complete:
             yield f"Total: {view.count_qualifier}{counts.total:,}\n"
     else:
         yield f"{view.count_qualifier}{counts.total}\n"
@@ -50,8 +51,10 @@ def _table_lines(counts: RecordCounts, fields: Sequence[RecordField]) -> Iterato
         yield f"{'  '.join(map(str.ljust, labels, widths))}  {records:>{digits}}  {share:>6}\n"
 
 
-def _json_pieces(counts: RecordCounts, fields: Sequence[RecordField], *, is_complete: bool) -> Iterator[str]:
-    yield f'{{"count": {counts.total}, "complete": {json.dumps(is_complete)}'
+def _json_pieces(counts: RecordCounts, fields: Sequence[RecordField], view: TailSnapshot) -> Iterator[str]:
+    yield f'{{"count": {counts.total}, "complete": {json.dumps(view.account.is_complete)}'
+    if isinstance(view.spec.start, Since):
+        yield f', "older_than_start": {view.account.older_than_start}'
     if fields:
         yield f', "fields": {json.dumps([field.name for field in fields])}, "groups": ['
         for index, group in enumerate(counts.groups):

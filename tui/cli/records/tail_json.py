@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.records._account import Gap
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
 from ktui.adapters.records.tail_start import Since
 
@@ -14,16 +16,17 @@ Json = dict[str, Any]
 def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
     """Return the JSON summary of how much a tail read and whether the result is complete."""
     counts, evidence, start = view.counts, view.evidence, view.spec.start
+    account = replace(view, stopped=stopped).account
     document = {
         "seen": counts.seen,
         "matched": counts.matched,
         "dropped": counts.dropped,
         "bytes": counts.bytes,
-        "partitions_read": list(view.partitions_read),
+        "partitions_read": list(account.partitions_read),
         "partitions": len(view.places) if view.places else None,
         "partitioner": evidence.partitioner,
         "samples": evidence.samples,
-        "complete": view.is_complete if view.spec.query.is_plain else view.why_incomplete is None,
+        "complete": account.is_complete,
         "stopped": str(stopped),
         "why_all": evidence.why_all,
         "lost": counts.lost,
@@ -31,8 +34,19 @@ def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
         "held_back": counts.held_back,
         "notes": [*view.notes, *view.hints],
         "from": iso_utc(start.at_ms) if isinstance(start, Since) else str(start),
+        "older_than_start": account.older_than_start if isinstance(start, Since) else None,
+        "gaps": [_gap_document(gap) for gap in account.gaps],
     }
     return document | _multi_topic_fields(view) if view.topics else document
+
+
+def _gap_document(gap: Gap) -> Json:
+    return {
+        "kind": str(gap.kind),
+        "topic": gap.topic,
+        "partitions": list(gap.partitions),
+        "message": gap.message,
+    }
 
 
 def _multi_topic_fields(view: TailSnapshot) -> Json:
@@ -54,7 +68,7 @@ def _topic_summary(view: TailSnapshot) -> Json:
     """Return the JSON summary for one topic of a search."""
     return {
         "topic": view.spec.topic,
-        "partitions_read": list(view.partitions_read),
+        "partitions_read": list(view.account.partitions_read),
         "partitions": len(view.places) if view.places else None,
         "partitioner": view.evidence.partitioner,
         "samples": view.evidence.samples,

@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import re
+from math import inf
 from typing import Final
 
 from ktui.adapters.common.formats import and_more
+from ktui.adapters.records._account import START_GAPS, GapKind
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 
 _GRACE_S: Final = 3.0
 """How long reads must fail before they are reported. An ordinary leader change is shorter."""
 _REPEAT_S: Final = 60.0
 """The pause between notes that differ only in numbers, as retries and throttling do. The summary lists the rest."""
+_BLOCKED_S: Final = 30.0
+"""How long one transaction must block a partition before it is reported. Most commit within seconds."""
 
 
 class LiveNotes:
@@ -21,7 +25,12 @@ class LiveNotes:
         self._reported: tuple[str, ...] = ()
         self._quiet_until: dict[str, float] = {}
         self._failing_since: float | None = None
-        self._is_outage_reported = False
+        self._outage_topics: frozenset[str] = frozenset()
+        """The topics whose outage has been reported."""
+        self._reported_gaps: set[str] = set()
+        self._has_reported_older = False
+        self._blocked_since: dict[tuple[str, int, int | None], float] = {}
+        """When each open transaction was first seen, by topic, partition and last stable offset."""
 
     def take(self, view: TailSnapshot, now: float) -> list[str]:
         """Return the messages that are new since the previous snapshot."""
@@ -33,26 +42,52 @@ class LiveNotes:
                 self._quiet_until[shape] = now + _REPEAT_S
                 notes.append(note)
         self._reported = view.notes
-        return notes + self._outage_messages(view, now)
+        messages = [*notes, *self._lasting_messages(view), *self._transaction_messages(view, now)]
+        return [*dict.fromkeys(messages), *self._outage_messages(view, now)]
 
-    def _outage_messages(self, view: TailSnapshot, now: float) -> list[str]:
-        failing = [
-            (f"{topic.spec.topic}-{place.partition}", place.trouble)
+    def _lasting_messages(self, view: TailSnapshot) -> list[str]:
+        """Return what is reported only once: a different start, a topic that is no longer read, and older records."""
+        account = view.account
+        # The summary follows at once if the whole tail has ended.
+        ended = (GapKind.TOPIC_DELETED, GapKind.FAILED) if view.stopped is None else ()
+        messages = [
+            gap.message
+            for gap in account.of_kind(*START_GAPS, *ended)
+            if gap.message not in self._reported_gaps
+        ]
+        self._reported_gaps.update(messages)
+        if account.older_note and not self._has_reported_older:
+            self._has_reported_older = True
+            messages.append(account.older_note)
+        return messages
+
+    def _transaction_messages(self, view: TailSnapshot, now: float) -> list[str]:
+        """Return a message for each topic in which a transaction has just been open for too long."""
+        self._blocked_since = {
+            (key := (topic.spec.topic, place.partition, place.end)): self._blocked_since.get(key, now)
             for topic in view.topics or (view,)
             for place in topic.places
-            if place.is_read and place.trouble and topic.stopped is None
-        ]
+            if place.held_back
+        }
+        overdue = [key for key, since in self._blocked_since.items() if now - since >= _BLOCKED_S]
+        self._blocked_since |= dict.fromkeys(overdue, inf)
+        topics = {topic for topic, _, _ in overdue}
+        return [gap.message for gap in view.account.of_kind(GapKind.OPEN_TRANSACTION) if gap.topic in topics]
+
+    def _outage_messages(self, view: TailSnapshot, now: float) -> list[str]:
+        running = {
+            topic.spec.topic for topic in view.topics or (view,) if not (topic.stopped or view.stopped)
+        }
+        failing = [gap for gap in view.account.of_kind(GapKind.UNAVAILABLE) if gap.topic in running]
         if not failing:
-            has_resumed = self._is_outage_reported and all(
-                each.stopped is None for each in (view, *view.topics)
-            )
-            self._failing_since, self._is_outage_reported = None, False
+            has_resumed = bool(self._outage_topics & running)
+            self._failing_since, self._outage_topics = None, frozenset()
             return ["Reading has resumed."] if has_resumed else []
         if self._failing_since is None:
             self._failing_since = now
-        if self._is_outage_reported or now - self._failing_since < _GRACE_S:
+        unreported = [gap for gap in failing if gap.topic not in self._outage_topics]
+        if not unreported or now - self._failing_since < _GRACE_S:
             return []
-        self._is_outage_reported = True
-        name, reason = failing[0]
-        more = and_more(len(failing) - 1)
-        return [f"Cannot read partition {name}{more}: {reason.rstrip('.')}. Retrying."]
+        self._outage_topics |= {gap.topic for gap in unreported}
+        first, more = unreported[0], and_more(sum(len(gap.partitions) for gap in unreported) - 1)
+        return [f"Cannot read partition {first.topic}-{first.partitions[0]}{more}: {first.cause}. Retrying."]

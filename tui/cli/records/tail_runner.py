@@ -9,6 +9,7 @@ import asyncio
 import json
 import shutil
 import sys
+import time
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager, suppress
 from datetime import UTC
@@ -25,7 +26,8 @@ from ktui.adapters.common.data_formats import (
 )
 from ktui.adapters.common.decoded_text import TextForm
 from ktui.adapters.live.broker_lookup import BrokerLookup, create_broker_lookup
-from ktui.adapters.parsing.timestamps import format_timestamp_ms
+from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc
+from ktui.adapters.records._account import GapKind
 from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.keys import KeyFormat
 from ktui.adapters.records.query_spec import RecordField
@@ -61,6 +63,9 @@ _POLL_INTERVAL_S: Final = 0.5
 _RECORDS_PER_WRITE: Final = 500
 """The number of records to format and write before yielding to the event loop."""
 _FLUSH_TIMEOUT_S: Final = 1.0
+_MAX_GAP_LINES: Final = 20
+_SUMMARIZED_GAPS: Final = frozenset({GapKind.STOPPED, GapKind.UNREAD, GapKind.INFERRED_PARTITION})
+"""The gaps that the last line of a plain tail already explains."""
 
 
 class ActiveTail(Protocol):
@@ -81,8 +86,10 @@ class SearchProgress:
     terminal.
     """
 
-    def __init__(self, *, is_wanted: bool) -> None:
+    def __init__(self, *, is_wanted: bool, as_json: bool = False) -> None:
+        """Create the display. With `as_json`, a tail that follows reports its problems as JSON lines."""
         self._is_enabled = is_wanted
+        self._as_json = as_json
         self._is_long = False
         self._is_hidden = False
         self._line = ProgressLine()
@@ -110,13 +117,20 @@ class SearchProgress:
     async def _poll(self, reading: ActiveTail) -> None:
         """Update the display periodically, if it is enabled. A tail that follows also reports its problems."""
         notes = LiveNotes()
-        while self._is_enabled:
+        while self._is_enabled or self._as_json:
             await asyncio.sleep(_POLL_INTERVAL_S)
-            if reading.view.spec.follows:
+            if reading.state.spec.follows:
                 for message in notes.take(reading.view, asyncio.get_running_loop().time()):
-                    self._line.show("")
-                    print_error(message)
-            self.update(reading.view)
+                    self._report(message)
+            if self._is_enabled:
+                self.update(reading.view)
+
+    def _report(self, message: str) -> None:
+        if self._as_json:
+            write_error(json.dumps({"note": message, "time": iso_utc(time.time_ns() // 1_000_000)}) + "\n")
+        else:
+            self._line.show("")
+            print_error(message)
 
     def update(self, view: TailSnapshot) -> None:
         """Update the display from a snapshot. Without a filter nothing is shown, because the records themselves
@@ -148,7 +162,7 @@ async def tail_topic(
     engine: ActiveTail | None = None
     output, columns = AsyncStdout(), tail_text.MultiTopicColumns() if is_search else None
     decoder = _create_decoder(target, spec.topic, _output_formats(spec, fields, as_json=as_json))
-    progress = SearchProgress(is_wanted=not as_json)
+    progress = SearchProgress(is_wanted=not as_json, as_json=as_json)
     line = _record_formatter(decoder, columns, as_json=as_json, key_form=key_form)
     printer = _RecordPrinter(output, line, decoder).with_fields(fields, as_json=as_json, as_csv=as_csv)
     try:
@@ -271,15 +285,18 @@ def time_range_notes(spec: TailSpec) -> Iterator[str]:
 
 
 def _finish(engine: ActiveTail, *, as_json: bool) -> int:
-    """Print the summary and return the exit code. Raises the tail's error if it failed before reading anything."""
+    """Print the summary and return the exit code. Raises the tail's error if it failed before it found any partition to
+    report on.
+    """
     error, stopped = engine.state.error, engine.view.stopped or StopReason.END
-    if error is not None and not (engine.view.counts.seen or engine.view.topics):
+    view = engine.state.view() if engine.view.spec.query.is_plain else engine.view
+    if error is not None and not (
+        view.counts.seen or view.topics or view.account.of_kind(GapKind.UNAVAILABLE)
+    ):
         raise error
     if error is not None and as_json:
         print_error(str(error))
-    _print_summary(
-        engine.state.view() if engine.view.spec.query.is_plain else engine.view, stopped, as_json=as_json
-    )
+    _print_summary(view, stopped, as_json=as_json)
     if error is not None:
         return exit_code_for(error)
     return ExitCode.REFUSED if stopped is StopReason.DELETED else ExitCode.DONE
@@ -391,8 +408,27 @@ def _print_summary(view: TailSnapshot, stopped: StopReason, *, as_json: bool) ->
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
     for hint in filter(None, (*view.hints, filter_hint)):
         print_error(f"note: {hint}")
-    if not view.spec.query.is_plain and view.why_incomplete:
-        print_error(f"note: The result is incomplete, because {view.why_incomplete}.")
+    for message in filter(None, (*_gap_messages(view), view.account.older_note)):
+        print_note(message)
     if (found := describe_topic_matches(view)) is not None:
         print_error(found)
     print_error(tail_text.tail_summary(view, stopped))
+
+
+def _gap_messages(view: TailSnapshot) -> list[str]:
+    """Return the messages of the gaps that the notes and the summary line do not already contain."""
+    notes = {note.casefold() for note in (*view.notes, view.sentence or "")}
+    ending = view.sentence or ""
+    has_ended_early = view.stopped is not StopReason.END and view.spec.query.is_plain
+    implied = _SUMMARIZED_GAPS if has_ended_early else {GapKind.INFERRED_PARTITION}
+    messages = [
+        gap.message
+        for gap in view.account.gaps
+        if gap.kind not in implied and gap.message.casefold() not in notes and gap.clause not in ending
+    ]
+    omitted = len(messages) - _MAX_GAP_LINES
+    return (
+        messages
+        if omitted <= 0
+        else [*messages[:_MAX_GAP_LINES], f"{omitted:,} more are listed with --json."]
+    )

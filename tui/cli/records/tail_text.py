@@ -102,7 +102,7 @@ def _describe_partitions_read(view: TailSnapshot) -> str:
         by_key = any(topic.evidence.partition is not None for topic in view.topics)
         explanation = " (inferred from sampled keys; use --all-partitions to be certain)" if by_key else ""
         return f"{describe_search_scope(view)}{explanation}"
-    read, evidence = view.partitions_read, view.evidence
+    read, evidence = view.account.partitions_read, view.evidence
     text = f"{len(read):,} of {counted(len(view.places), 'partition')}"
     if evidence.partition is not None:
         return (

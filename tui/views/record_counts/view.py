@@ -143,6 +143,8 @@ class RecordCountsView(TableView):
         total = f"{view.count_qualifier}{counted(self._counts.total, 'record')} from {view.spec.start}"
         if view.state in (TailState.WAITING, TailState.ENDED) and view.why_incomplete:
             total += f": {view.why_incomplete}"
+        if older := view.account.older_than_start:
+            total += f" ({older:,} older than the start time)"
         if view.stopped is StopReason.END:
             view = replace(view, sentence=None)
         return (*footnote_lines(view, self._run.failure if self._run else None), (TextRun(safe(total)),))
@@ -193,7 +195,11 @@ class RecordCountsView(TableView):
     def run_command(self, name: str) -> None:
         if name == "stop-reading":
             self._stop()
-        elif name == "follow" and self._run is not None:
+        elif (
+            name in ("follow", "refresh")
+            and self._run is not None
+            and self._snapshot.state is TailState.ENDED
+        ):
             self._start(self._run.spec)
 
     def run_with_argument(self, name: str, argument: str) -> str:

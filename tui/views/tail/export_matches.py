@@ -40,6 +40,8 @@ class _RecordWriter:
 
     def __init__(self, file: TextIO, decoder: Decoder, *, as_csv: bool) -> None:
         self.decoder, self.count = decoder, 0
+        self.older = 0
+        """The number of written records that are older than the start time."""
         self._file = file
         self._fields = FieldReader(DEFAULT_FIELDS, decoder) if as_csv else None
         if as_csv:
@@ -87,6 +89,8 @@ async def _export(
         await asyncio.to_thread(path.unlink, missing_ok=True)
         raise
     warning = f" The export may be incomplete, because {reason}." if reason else ""
+    if writer.older:
+        warning += f" {counted(writer.older, 'record is', 'records are')} older than the start time."
     return f"Written to {Path.cwd()}: {counted(writer.count, 'record')} in {path.name}.{warning}"
 
 
@@ -107,14 +111,16 @@ async def _write_matches(
     is_cut = any(record.cut for record in listed)
     if cluster is None:
         await writer.write(listed)
+        writer.older = view.account.older_than_start
         return view.why_incomplete
     reason = (
-        "the topic was deleted"
+        view.why_incomplete
         if view.stopped is StopReason.DELETED
         else await _read_again(writer, cluster, spec, view)
     )
     if reason and listed and not writer.count:
         await writer.write(listed)  # The list may be all that is left of these records.
+        writer.older = view.account.older_than_start
         return f"{reason}. It has only the listed records{', and long values are truncated' * is_cut}"
     return reason
 
@@ -129,7 +135,9 @@ async def _read_again(
         again = replace(spec, topic=part.spec.topic, start=fixed_start(part), follows=False)
         runner = QueryRunner(cluster, again, writer.decoder, writer.write)
         await runner.run()
-        reason = reason or runner.view.why_incomplete
+        account = runner.view.account
+        reason = reason or account.why_incomplete
+        writer.older += account.older_than_start
     if reason is None and writer.count < view.counts.matched:
         return "some of the matches no longer exist"
     return reason

@@ -10,11 +10,12 @@ from typing import Final
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.formats import plural
+from ktui.adapters.records._account import START_GAPS, GapKind
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
 from ktui.adapters.records.filters.hints import syntax_hint
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_snapshot import RecordWindow, StopReason, TailCounts, TailSnapshot, TailState
+from ktui.adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSnapshot, TailState
 from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
 from ktui.aliases import method_aliases
 from ktui.tui.lists.search_messages import describe_search_progress
@@ -46,6 +47,8 @@ _MAX_CACHED_LINES: Final = 400
 _MAX_NUMBER_BYTES: Final = 8
 """The size up to which a value may be a binary number."""
 _FOLLOWING_LABEL: Final = "following"
+_GAPS_SHOWN_ELSEWHERE: Final = frozenset({GapKind.INFERRED_PARTITION, GapKind.STOPPED, GapKind.UNDECODED})
+"""The gaps that the title or the filter's hints explain."""
 _MIN_SHOWN_RATE: Final = 50_000
 """The read rate from which the status line shows the rate, in bytes per second."""
 
@@ -340,6 +343,8 @@ def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, k
                 Tone.ACCENT,
             ),
         )
+    if view.account.of_kind(GapKind.UNAVAILABLE):
+        return (TextRun("retrying", Tone.WARN),)
     if view.state is TailState.SAMPLING:
         return (TextRun("detecting the partitioner", Tone.MUTED),)
     if view.state is TailState.STARTING:
@@ -386,6 +391,10 @@ def _count_segments(
     ]
     if is_filtered and counts.matched and isinstance(snapshot.spec.start, LastRecords):
         parts.append(StatusSegment((TextRun(f"{key} to search further back", Tone.WARN),), rank=4))
+    if older := snapshot.account.older_than_start:
+        parts.append(
+            StatusSegment((TextRun(f"{format_count(older)} older than the start", Tone.WARN),), rank=2)
+        )
     if counts.dropped:
         parts.append(
             StatusSegment((TextRun(f"showing the newest {format_count(counts.shown)}", Tone.MUTED),), rank=1)
@@ -454,6 +463,10 @@ def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line
         return tuple(lines)
     if view.state is TailState.ENDED and view.sentence and failure is None:
         lines.append((TextRun(f"▲ {safe(view.sentence)}", Tone.WARN),))
+    # The status line counts the other gaps.
+    gaps = view.account.of_kind(*START_GAPS, *(() if view.stopped else (GapKind.UNAVAILABLE,)))
+    unsaid = [gap for gap in gaps if gap.clause not in (view.sentence or "")]
+    lines += [(TextRun(safe(gap.message), Tone.WARN),) for gap in unsaid[:2]]
     is_idle = view.state in (TailState.ENDED, TailState.WAITING) and not view.counts.behind
     has_no_matches = is_idle and view.counts.seen and not view.counts.matched
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
@@ -461,11 +474,8 @@ def footnote_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line
         lines.append((TextRun(safe(filter_hint), Tone.WARN),))
     if is_idle:
         lines += [(TextRun(safe(console_hint(hint)), Tone.WARN),) for hint in view.hints]
-    lines += [
-        (TextRun(safe(partition.trouble), Tone.WARN),)
-        for partition in view.places
-        if partition.is_read and partition.trouble and view.stopped is not StopReason.DELETED
-    ][:1]
+    if view.account.older_note:
+        lines.append((TextRun(view.account.older_note, Tone.MUTED),))
     lines += [(TextRun(safe(note), Tone.MUTED),) for note in reversed(view.notes)]
     return tuple(lines[:2])
 
@@ -474,14 +484,16 @@ def empty_list_message(view: TailSnapshot, key: str) -> str:
     """Return the text to show while the list has no records. `key` is the keyboard key that searches further back."""
     if view.state is TailState.ENDED:
         return ""
-    # A partition has no backlog until its start offset arrives, and one broker can answer later than another.
-    places = (place for topic in view.topics or (view,) if topic.stopped is None for place in topic.places)
-    is_starting = any(place.is_read and place.position is None and not place.trouble for place in places)
-    if view.state is not TailState.WAITING or view.counts.behind or is_starting:
+    account = view.account
+    if unavailable := account.of_kind(GapKind.UNAVAILABLE):
+        return safe(unavailable[0].message)
+    if view.state is not TailState.WAITING or view.counts.behind or account.of_kind(GapKind.UNREAD):
         return "Reading…"
+    if gaps := [gap for gap in account.gaps if gap.kind not in _GAPS_SHOWN_ELSEWHERE]:
+        return safe(gaps[0].message)
     start = view.spec.start
     if view.spec.filter.matches_all:
-        is_empty = isinstance(start, LastRecords | Earliest) and not view.counts.lost
+        is_empty = isinstance(start, LastRecords | Earliest)
         return f"{'This topic is empty' if is_empty else 'No records yet'}. New records will appear here."
     no_matches = f"No matches in {counted(view.counts.seen, 'record')}"
     if isinstance(start, Earliest):

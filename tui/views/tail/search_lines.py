@@ -90,18 +90,9 @@ def search_scope_title(view: TailSnapshot | None) -> Line:
 
 
 def search_status_lines(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
-    """Return lines with the estimate for a long search, or with the topics that matched once it has finished.
-
-    The first partition error, if any, is appended.
-    """
+    """Return lines with the estimate for a long search, or with the topics that matched once it has finished."""
     if view is None:
         return ()
-    errors = [
-        (TextRun(safe(f"{topic.spec.topic}-{progress.partition}: {progress.trouble}"), Tone.WARN),)
-        for topic in view.topics
-        for progress in topic.places
-        if progress.is_read and progress.trouble and view.stopped is None
-    ][:1]
     if not view.spec.filter.matches_all and (estimate_text := describe_search_estimate(view)) is not None:
         return (
             (
@@ -109,7 +100,6 @@ def search_status_lines(view: TailSnapshot | None, stop_key: str) -> tuple[Line,
                     f"{estimate_text[0].upper()}{estimate_text[1:]}. Press {stop_key} to stop.", Tone.ACCENT
                 ),
             ),
-            *errors,
         )
     is_finished = all(
         topic.is_read_through or topic.stopped is not None or topic.state is TailState.WAITING
@@ -117,6 +107,6 @@ def search_status_lines(view: TailSnapshot | None, stop_key: str) -> tuple[Line,
     )
     matches_text = describe_topic_matches(view) if is_finished else None
     if matches_text is None:
-        return tuple(errors)
+        return ()
     is_everywhere = all(topic.counts.matched for topic in view.topics)
-    return ((TextRun(safe(matches_text), Tone.GOOD if is_everywhere else Tone.WARN),), *errors)
+    return ((TextRun(safe(matches_text), Tone.GOOD if is_everywhere else Tone.WARN),),)

@@ -17,13 +17,14 @@ from ktui.adapters.common.data_formats import (
     RecordFormats,
 )
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.records._account import GapKind
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.parser import parse_filter
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.search.topics import is_multi_topic
-from ktui.adapters.records.tail_snapshot import TailSnapshot, TailState
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import EARLIEST, Start, parse_start
+from ktui.adapters.records.tail_start import EARLIEST, Start, StartOffsets, parse_start
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
@@ -332,6 +333,8 @@ class TailView(View):
             newer=self.lines.newer,
             key=self.state.key("follow"),
         )
+        if self.away is None and self._tail is not None and self._tail.state is TailState.ENDED:
+            remark = (TextRun(f"{self.state.key('refresh')} to restart  ", Tone.MUTED), *remark)
         return (remark,)
 
     def priority_keys(self) -> Mapping[str, str]:
@@ -386,11 +389,35 @@ class TailView(View):
                 open_trace_form(self, self.state, self.decoder, selected.record)
             case "begin" if self._is_changed_since:
                 self._open_location(self._start_location)
+            case "begin" if self._has_failed:
+                self._restart()
+            case "refresh" if self.away is not None:
+                self._toggle_following()
+            case "refresh" if self._has_failed or (self._tail and self._tail.state is TailState.ENDED):
+                self._restart()
             case "all-partitions" if self._run is not None and self._tail is not None:
                 reads_all = not self._tail.spec.reads_all_partitions
                 self._run.update_spec(replace(self._run.spec, reads_all_partitions=reads_all))
             case "export":
                 self.export_table(self._topic, "json")
+
+    @property
+    def _has_failed(self) -> bool:
+        """Return whether the tail, or any topic of a search, has ended because of an error or a deletion."""
+        topics = () if self._tail is None else (self._tail, *self._tail.topics)
+        return any(topic.stopped in (StopReason.FAILED, StopReason.DELETED) for topic in topics)
+
+    def _restart(self) -> None:
+        """Read again from the start position, with the current filters."""
+        if self._run is None or self._tail is None:
+            return
+        spec = self._run.spec
+        if isinstance(spec.start, StartOffsets) and self._tail.account.of_kind(GapKind.TOPIC_DELETED):
+            spec = replace(spec, start=EARLIEST)  # The offsets belong to the deleted topic.
+        self._list.reset(is_search=is_multi_topic(self._topic))
+        self._start_tail(spec)
+        self.lines.follow()
+        super().update_view()
 
     def _toggle_latest_per_key(self, spec: TailSpec) -> None:
         is_on = not spec.query.latest_per_key

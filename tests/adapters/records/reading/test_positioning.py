@@ -8,9 +8,9 @@ import pytest
 
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.compat.readers import completion_message
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps
-from ktui.adapters.records.reading.engine import completion_message
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.positioning import assign_start_offsets
 from ktui.adapters.records.reading.record_buffer import RecordBuffer

@@ -47,7 +47,8 @@ async def test_damaged_batches_and_open_transactions_may_hide_newer_records(
     async def handed_over(cluster: object, spec: TailSpec) -> AsyncIterator[tuple[object, RecordQueue]]:
         records = RecordQueue()
         run = TailContext(spec, records)
-        run.cursors[0], run.damaged = PartitionCursor(0, end=10, high_watermark=written), damaged
+        run.cursors[0] = PartitionCursor(0, position=10, end=10, first_end=written, high_watermark=written)
+        run.damaged = damaged
         run.finish(StopReason.END, "")
         records.close()
         yield SimpleNamespace(state=run), records

@@ -102,7 +102,7 @@ def test_records_behind_an_open_transaction_are_not_a_gap(
     log.append([(KEY, b"paid")])
     _, view = search(cluster, monkeypatch)
     assert (view.topics_without_matches, view.counts.held_back, view.is_complete) == ((), 2, False)
-    assert view.sentence == "Records after the start of an open transaction were not read."
+    assert "payments, 2 offsets in partition 0 are blocked by an open transaction" in str(view.sentence)
 
 
 def test_a_transaction_that_commits_during_the_search_is_read(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailSnapshot
+from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailCounts, TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.cli.records.tail_notes import LiveNotes
 
@@ -35,3 +35,14 @@ def test_similar_notes_are_reported_once_a_minute() -> None:
     notes = LiveNotes()
     taken = [notes.take(replace(HEALTHY, notes=(f"throttled {now}s",)), now) for now in (1, 2.5, 70)]
     assert taken == [["throttled 1s"], [], ["throttled 70s"]]
+
+
+def test_only_a_transaction_that_stays_open_is_reported() -> None:
+    def blocked_at(offset: int) -> TailSnapshot:
+        place = PartitionPosition(2, 0, offset, offset, is_read=True, held_back=4)
+        return replace(HEALTHY, places=[place], counts=TailCounts(held_back=4))
+
+    notes = LiveNotes()
+    taken = [notes.take(blocked_at(offset), now) for offset, now in ((1, 0), (2, 40), (2, 80), (2, 120))]
+    assert [len(messages) for messages in taken] == [0, 0, 1, 0]
+    assert "partition 2" in taken[2][0]

@@ -8,7 +8,7 @@ import pytest
 
 from ktui.adapters.common.errors import ConnectError, ConnectStep
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_snapshot import PartitionPosition
+from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailState
 from ktui.adapters.records.tail_start import StartOffsets
 from ktui.tui.views.tail.view import TailView
 from tests.tui.builders import small
@@ -103,3 +103,17 @@ async def test_a_filter_typed_while_nothing_can_be_read_is_used_when_it_can(tail
         await ui.give(replace(small(), revision=9))
         await ui.until(lambda: tails.count == 1)
         assert tails.last.spec.filter.text == "key=c42"
+
+
+async def test_refresh_restarts_only_a_tail_that_has_ended(tails: Tails) -> None:
+    async with tail_of(tails, "tail orders c42") as ui:
+        await give(ui, tails.last, numbered(0, 3))
+        await ui.press("r")
+        first = tails.last
+        assert (tails.count, first.is_stopped) == (1, False)
+        await give(ui, first, state=TailState.ENDED, stopped=StopReason.DELETED, sentence="It was deleted.")
+        assert "r to restart" in ui.text
+        await ui.press("r")
+        await ui.until(lambda: tails.count == 2)
+        assert tails.last.spec == first.spec
+        assert "deleted" not in ui.text

@@ -96,7 +96,9 @@ async def test_a_search_that_finds_nothing_says_how_to_look_further_back(tails: 
         assert "No matches in 12 records (last 10,000 per partition). Press b to search" in ui.text
 
 
-@pytest.mark.parametrize(("trouble", "expected"), [(None, "Reading…"), ("It has no leader.", "No matches")])
+@pytest.mark.parametrize(
+    ("trouble", "expected"), [(None, "Reading…"), ("no leader", "Partition 1 cannot be read: no leader.")]
+)
 async def test_no_matches_waits_for_a_partition_without_a_start_offset(
     tails: Tails, trouble: str | None, expected: str
 ) -> None:
@@ -104,6 +106,7 @@ async def test_no_matches_waits_for_a_partition_without_a_start_offset(
     async with tail_of(tails, "tail orders c42") as ui:
         await give(ui, tails.last, places=(PartitionPosition(0, 0, 12, 12, True), late))
         assert expected in ui.text
+        assert "No matches" not in ui.text
 
 
 async def test_no_matches_does_not_wait_for_a_topic_that_has_failed(tails: Tails) -> None:
@@ -113,9 +116,10 @@ async def test_no_matches_does_not_wait_for_a_topic_that_has_failed(tails: Tails
         late = replace(read, places=(PartitionPosition(0, None, None, None, True),))
         await give(ui, tails.last, topics=(read, late), places=())
         assert "Reading…" in ui.text
-        failed = replace(late, state=TailState.ENDED, stopped=StopReason.FAILED)
+        failed = replace(late, state=TailState.ENDED, stopped=StopReason.FAILED, sentence="Access denied.")
         await give(ui, tails.last, topics=(read, failed), places=())
-        assert "No matches" in ui.text
+        assert "orders: Access denied." in ui.text
+        assert "Reading…" not in ui.text
 
 
 async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: Tails) -> None:
@@ -240,7 +244,7 @@ async def test_states(tails: Tails) -> None:
         assert ui.lines[2].endswith("43% read, 12s left")
         assert "Reading…" in ui.text
         await give(ui, tail, counts=TailCounts(seen=12, lost=3, held_back=2))
-        assert "No records yet. New records will appear here." in ui.text
+        assert "2 offsets are blocked by an open transaction." in ui.text
         assert "3 deleted before being read" in ui.text
         place = PartitionPosition(0, 0, 1, 1, is_read=True, trouble="broker 2 did not answer in 2 s")
         await give(

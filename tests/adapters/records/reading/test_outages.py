@@ -1,0 +1,122 @@
+"""A following tail survives outages, and reports a deletion only on evidence."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+
+import pytest
+
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.records.reading.start import LiveTail, start_tail
+from ktui.adapters.records.search.start import start_search
+from ktui.adapters.records.tail_snapshot import StopReason
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST
+from ktui.tui.cli.records.tail_json import summary_document
+from ktui.tui.cli.records.tail_notes import LiveNotes
+from ktui.tui.views.tail.lines import footnote_lines, state_remark
+from ktui.widgets.text.cells import plain
+from tests.support.clusters.log_cluster import BROKERS, LogCluster
+from tests.support.virtual_time import run_virtual
+
+
+def with_tail(
+    scenario: Callable[[LogCluster, LiveTail], Awaitable[None]], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def run() -> None:
+        cluster = LogCluster()
+        cluster.create("t")[0].append([(b"k", b"before")])
+        tail = await start_tail(cluster, TailSpec("t", EARLIEST))
+        await asyncio.sleep(2)
+        await scenario(cluster, tail)
+
+    run_virtual(run(), monkeypatch)
+
+
+async def restart_without_topics(cluster: LogCluster) -> None:
+    """Restart brokers as in ZooKeeper mode, where they respond before they know any topic."""
+    cluster.unreachable = set(BROKERS)
+    await asyncio.sleep(6)
+    cluster.topics, cluster.topic_ids, cluster.unreachable = {}, {}, set()
+
+
+def test_a_tail_waits_for_brokers_to_load_its_topic(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+        stored = cluster.topics, cluster.topic_ids
+        await restart_without_topics(cluster)
+        await asyncio.sleep(120)
+        assert (tail.view.stopped, tail.view.is_complete) == (None, False)
+        assert "may still be starting" in str(tail.view.why_incomplete)
+        assert plain(state_remark(tail.view, is_following=True, newer=0, key="f")) == "retrying"
+        cluster.topics, cluster.topic_ids = stored
+        cluster.topics["t"][0].append([(b"k", b"after")])
+        await asyncio.sleep(5)
+        assert [record.value for record in tail.view.window] == [b"before", b"after"]
+        assert (tail.view.is_complete, footnote_lines(tail.view, None)) == (True, ())
+
+    with_tail(scenario, monkeypatch)
+
+
+def test_a_topic_that_arrives_after_the_others_is_not_deleted(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+        logs, topic_id = cluster.topics["t"], cluster.topic_ids["t"]
+        await restart_without_topics(cluster)
+        cluster.topics["other"], cluster.topic_ids["other"] = logs, b"o" * 16
+        await asyncio.sleep(8)
+        cluster.topics["t"], cluster.topic_ids["t"] = logs, topic_id
+        await asyncio.sleep(30)
+        assert (tail.view.stopped, tail.view.is_complete) == (None, True)
+
+    with_tail(scenario, monkeypatch)
+
+
+def test_a_topic_that_its_leader_serves_is_not_deleted(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+        unknown = {"name": "t", "error_code": ErrorCode.UNKNOWN_TOPIC_OR_PARTITION}
+        monkeypatch.setattr(cluster, "_describe", lambda _: unknown)
+        await asyncio.sleep(30)
+        assert (tail.view.stopped, tail.view.is_complete) == (None, True)
+
+    with_tail(scenario, monkeypatch)
+
+
+def test_a_deletion_is_reported_promptly(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+        del cluster.topics["t"], cluster.topic_ids["t"]
+        await asyncio.sleep(3)
+        assert (tail.view.stopped, tail.view.is_complete) == (StopReason.DELETED, False)
+
+    with_tail(scenario, monkeypatch)
+
+
+def test_a_deletion_during_an_outage_is_reported_once_other_topics_are_loaded(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+        await restart_without_topics(cluster)
+        cluster.create("other")
+        cluster.topic_ids["other"] = b"o" * 16
+        await asyncio.sleep(15)
+        assert tail.view.stopped is StopReason.DELETED
+
+    with_tail(scenario, monkeypatch)
+
+
+def test_each_recreated_topic_of_a_search_is_reported_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def run() -> None:
+        cluster, notes, messages = LogCluster(), LiveNotes(), []
+        for name in ("kept", "t1", "t2"):
+            cluster.create(name)
+        search = await start_search(cluster, TailSpec("kept,t1,t2"), lambda _: None)
+        for second in range(12):
+            await asyncio.sleep(1)
+            messages += notes.take(search.view, second)
+            if name := {2: "t1", 6: "t2"}.get(second, ""):
+                cluster.create(name)
+        assert messages == [f"{name}: Topic {name} was deleted and recreated." for name in ("t1", "t2")]
+        summary = summary_document(search.view, StopReason.INTERRUPT)
+        assert summary["complete"] is False
+        assert [topic["read_through"] for topic in summary["topics"]] == [True, False, False]
+
+    run_virtual(run(), monkeypatch)

@@ -1,0 +1,208 @@
+"""The account of a read names each reason why records may be missing, and every output agrees with it."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.queries.field_syntax import parse_fields
+from ktui.adapters.records.queries.runner import QueryRunner
+from ktui.adapters.records.query_spec import RecordCounts, RecordQuery
+from ktui.adapters.records.reading.context import TailContext
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_buffer import RecordQueue
+from ktui.adapters.records.reading.start import start_tail
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, Offset, Since
+from ktui.tui.cli.records.tail_counts import count_output
+from ktui.tui.cli.records.tail_json import summary_document
+from ktui.tui.views.tail.lines import counts_line, empty_list_message
+from ktui.widgets.text.cells import plain
+from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
+from tests.support.virtual_time import run_virtual
+
+SEARCH = TailSpec("t", EARLIEST, follows=False)
+COUNT = RecordQuery(count_by=())
+Fault = Callable[[FakePartition], object]
+
+
+def take_offline(log: FakePartition) -> None:
+    log.leader = -1
+
+
+def corrupt(log: FakePartition) -> None:
+    log.batches[0] = log.batches[0]._replace(data=log.batches[0].data.replace(b"value", b"VALUE"))
+
+
+def block(log: FakePartition) -> None:
+    log.open_from = 0
+
+
+FAULTS = {"unavailable": take_offline, "corrupt": corrupt, "open-transaction": block}
+
+
+def cluster_with(fault: Fault) -> LogCluster:
+    """Return a topic whose only record is in partition 1, which has the fault."""
+    cluster = LogCluster()
+    log = cluster.create("t", 2)[1]
+    log.append([(b"k", b"value")])
+    fault(log)
+    return cluster
+
+
+def read(cluster: LogCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -> TailSnapshot:
+    async def discard(records: Sequence[Record]) -> None:
+        del records
+
+    async def run() -> TailSnapshot:
+        runner = QueryRunner(cluster, spec, Decoder(), discard)
+        await runner.run()
+        return runner.view
+
+    return run_virtual(run(), monkeypatch)
+
+
+def follow(cluster: LogCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -> TailSnapshot:
+    async def run() -> TailSnapshot:
+        tail = await start_tail(cluster, replace(spec, follows=True))
+        await asyncio.sleep(5)
+        return tail.view
+
+    return run_virtual(run(), monkeypatch)
+
+
+def summary(view: TailSnapshot) -> tuple[bool, list[tuple[str, list[int]]]]:
+    document = summary_document(view, view.stopped or StopReason.INTERRUPT)
+    return document["complete"], [(gap["kind"], gap["partitions"]) for gap in document["gaps"]]
+
+
+@pytest.mark.parametrize("kind", FAULTS)
+@pytest.mark.parametrize("query", [RecordQuery(), COUNT], ids=["search", "count"])
+@pytest.mark.parametrize("topics", ["t", "t*"])
+def test_a_fault_makes_the_result_incomplete_and_names_the_partition(
+    kind: str, query: RecordQuery, topics: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    view = read(cluster_with(FAULTS[kind]), replace(SEARCH, topic=topics, query=query), monkeypatch)
+    assert summary(view) == (False, [(kind, [1])])
+    assert "partition 1" in str(view.why_incomplete)
+    assert list(count_output(RecordCounts(0), view, as_json=False, as_csv=False)) == ["at least 0\n"]
+    assert view.topics_without_matches == ()
+
+
+@pytest.mark.parametrize("kind", FAULTS)
+@pytest.mark.parametrize("text", ["", "key=k"])
+def test_the_empty_list_shows_the_fault(kind: str, text: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    view = follow(cluster_with(FAULTS[kind]), replace(SEARCH, filter=parse_filter(text, 0)), monkeypatch)
+    assert "partition 1" in empty_list_message(view, "b").lower()
+
+
+def test_a_healthy_topic_is_complete(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = cluster_with(lambda _: None)
+    for view in (read(cluster, SEARCH, monkeypatch), follow(cluster, SEARCH, monkeypatch)):
+        assert (summary(view), view.is_read_through) == ((True, []), True)
+
+
+def test_an_offline_partition_is_not_listed_as_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    view = read(cluster_with(take_offline), SEARCH, monkeypatch)
+    assert summary_document(view, StopReason.FAILED)["partitions_read"] == [0]
+
+
+def test_a_limit_leaves_a_search_complete_but_not_a_count(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = cluster_with(lambda log: log.append([(b"k", b"value")] * 5))
+    assert read(cluster, replace(SEARCH, max_records=1), monkeypatch).is_complete
+    assert not read(cluster, replace(SEARCH, max_records=1, query=COUNT), monkeypatch).is_complete
+
+
+@pytest.mark.parametrize(
+    ("offset", "matched", "is_complete", "kinds"),
+    [
+        (5, 10, False, ["start-deleted"]),
+        (20, 10, True, []),
+        (30, 0, True, []),
+        (500, 0, True, ["start-past-end"]),
+    ],
+)
+def test_a_start_offset_outside_the_log_is_named(
+    offset: int, matched: int, is_complete: bool, kinds: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = LogCluster()
+    (log,) = cluster.create("t")
+    log.log_start = 20
+    log.append([(b"k", b"v")] * 10)
+    view = read(cluster, replace(SEARCH, start=Offset(offset)), monkeypatch)
+    assert (view.counts.matched, *summary(view)) == (matched, is_complete, [(kind, [0]) for kind in kinds])
+    assert all(f"offset {offset} " in gap.reason for gap in view.account.gaps)
+    assert (view.sentence == "All records were read.") == (not kinds)
+
+
+def test_a_start_offset_behind_an_open_transaction_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = LogCluster()
+    (log,) = cluster.create("t")
+    log.begin_transaction()
+    log.append([(b"k", b"v")] * 9)
+    view = read(cluster, replace(SEARCH, start=Offset(7)), monkeypatch)
+    assert (view.places[0].start, view.counts.held_back) == (7, 3)
+    assert summary(view) == (False, [("open-transaction", [0])])
+
+
+async def test_an_unknown_offset_for_the_start_time_makes_the_result_incomplete() -> None:
+    context = TailContext(replace(SEARCH, start=Since(NOW_MS)), RecordQueue())
+    context.cursors[3] = PartitionCursor(3, start=9, position=9, first_end=9, why_start_unknown="timed out")
+    context.finish(StopReason.END, "")
+    assert summary(context.view()) == (False, [("start-unknown", [3])])
+    assert "partition 3: timed out" in str(context.view().sentence)
+
+
+def replayed() -> LogCluster:
+    """Return a topic with 20 old records of 10 keys between two current records."""
+    cluster = LogCluster()
+    (log,) = cluster.create("t")
+    log.append([(b"first", b"v")], timestamp=NOW_MS + 1)
+    log.append([(b"k%d" % (number % 10), b"v") for number in range(20)], timestamp=NOW_MS - 1)
+    log.append([(b"last", b"v")], timestamp=NOW_MS)
+    return cluster
+
+
+@pytest.mark.parametrize("topics", ["t", "t*"])
+@pytest.mark.parametrize(
+    ("spec", "matched", "older"),
+    [
+        (SEARCH, 22, 20),
+        (replace(SEARCH, max_records=3), 3, 2),
+        (replace(SEARCH, filter=parse_filter("key=k1", 0)), 2, 2),
+        (replace(SEARCH, filter=parse_filter("time>=-1s", NOW_MS + 1_000)), 2, 0),
+        (replace(SEARCH, query=COUNT), 22, 20),
+        (replace(SEARCH, query=RecordQuery(count_by=parse_fields("key"))), 22, 20),
+        (replace(SEARCH, query=RecordQuery(latest_per_key=True)), 12, 10),
+        (replace(SEARCH, query=RecordQuery(latest_per_key=True, count_by=())), 12, 10),
+    ],
+)
+def test_results_older_than_the_start_time_are_counted(
+    topics: str, spec: TailSpec, matched: int, older: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    view = read(replayed(), replace(spec, topic=topics, start=Since(NOW_MS)), monkeypatch)
+    document = summary_document(view, StopReason.END)
+    assert (document["matched"], document["older_than_start"]) == (matched, older)
+    count = json.loads("".join(count_output(RecordCounts(matched), view, as_json=True, as_csv=False)))
+    assert count["older_than_start"] == older
+
+
+def test_the_console_recounts_older_results_for_a_new_filter(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def run() -> list[str]:
+        tail, lines = await start_tail(replayed(), TailSpec("t", Since(NOW_MS))), []
+        for text in ("key^=k1", "key^=k1"):
+            await asyncio.sleep(2)
+            lines.append("  ".join(plain(part.runs) for part in counts_line(tail.view, width=200, key="b")))
+            tail.want(replace(tail.spec, filter=parse_filter(text, 0)))
+        return lines
+
+    before, after = run_virtual(run(), monkeypatch)
+    assert ("  20 older" in before, "  2 older" in after) == (True, True)
