@@ -16,6 +16,8 @@ from ktui.adapters.cluster.model import (
     BrokerState,
     ClusterSnapshot,
 )
+from ktui.adapters.cluster.problems import _flapping
+from ktui.adapters.cluster.problems._quorum_replicas import is_fetching
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.health import DEFAULT_STALL_TIMEOUT_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
@@ -30,6 +32,7 @@ Annotate = Callable[[Problem], Mapping[str, str]]
 
 PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.UNCLEAN_ELECTION: 0,
+    ProblemKind.BROKER_DISK_REPLACED: 0,
     ProblemKind.CLUSTER_UNREACHABLE: 30,
     ProblemKind.CLUSTER_MISMATCH: 30,
     ProblemKind.NO_CONTROLLER: 30,
@@ -39,6 +42,8 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.LOG_DIRECTORY_FAILED: 30,
     ProblemKind.BROKER_MISSING: 60,
     ProblemKind.BROKER_FENCED: 60,
+    ProblemKind.BROKER_CUT_OFF: 60,
+    ProblemKind.BROKER_FLAPPING: 60,
     ProblemKind.CONTROLLER_MISSING: 60,
     ProblemKind.CONNECTOR_FAILED: 60,
     ProblemKind.TASK_FAILED: 60,
@@ -46,6 +51,7 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.LATE_TRANSACTION: 60,
     ProblemKind.SLOW_BROKER: 60,
     ProblemKind.BROKER_NOT_RESPONDING: 300,
+    ProblemKind.BROKER_CATCHING_UP: 300,
     ProblemKind.UNDER_REPLICATED: 300,
     ProblemKind.DISK_FULL: 300,
     ProblemKind.INTERNAL_TOPIC_MISSING: 300,
@@ -58,6 +64,10 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.CERTIFICATE_ENDS: 3_600,
 }
 """How long each kind of problem must last before its alert fires. Other kinds are notes and never alert."""
+_CRITICAL_PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
+    ProblemKind.BROKER_CATCHING_UP: PENDING_PERIODS_S[ProblemKind.UNDER_MIN_ISR],
+}
+"""The pending periods of kinds that stand for other problems when they are critical, and must not delay those."""
 BLIND_PENDING_S: Final = 30.0
 PARTLY_BLIND_PENDING_S: Final = 300.0
 
@@ -96,12 +106,14 @@ _GROUP_KINDS: Final = (
 _CONNECTOR_KINDS: Final = (ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED)
 _SAME_CAUSE: Final = {
     ProblemKind.BROKER_FENCED: ProblemKind.BROKER_MISSING,
+    ProblemKind.BROKER_CUT_OFF: ProblemKind.BROKER_MISSING,
+    ProblemKind.BROKER_FLAPPING: ProblemKind.BROKER_MISSING,
     ProblemKind.TASK_FAILED: ProblemKind.CONNECTOR_FAILED,
 }
 """The kinds that count as the same cause as another kind.
 
-A broker that keeps crashing alternates between missing and fenced. Failed tasks have not recovered just because
-their connector failed.
+A broker that keeps crashing alternates between missing and fenced, and one that is cut off is fenced in the metadata
+of the others. Failed tasks have not recovered just because their connector failed.
 """
 _PARTITION_KINDS: Final[Mapping[str, PartitionClass]] = {
     ProblemKind.PARTITIONS_OFFLINE: PartitionClass.OFFLINE,
@@ -115,6 +127,7 @@ _MARGIN_S: Final = 120.0
 _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     ProblemKind.DISK_FULL: growth.MIN_HISTORY_S + growth.SAMPLE_INTERVAL_S + _MARGIN_S,
     ProblemKind.MOVE_STUCK: reassignment_progress.STALLED_AFTER_S + _MARGIN_S,
+    ProblemKind.BROKER_FLAPPING: _flapping.WINDOW_S,
     ProblemKind.THROTTLE_LEFT: _MARGIN_S,
     ProblemKind.SLOW_BROKER: _MARGIN_S,
     ProblemKind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
@@ -158,6 +171,7 @@ def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sig
                 is_planned=is_broker_down and about.broker in leaving,
                 is_capped=about.group is not None or about.connector is not None,
                 related=() if sink_group is None else ((ProblemKind.GROUP_STUCK, sink_group),),
+                critical_hold_s=_CRITICAL_PENDING_PERIODS_S.get(problem.kind),
             )
 
 
@@ -263,6 +277,12 @@ def _has_subject_recovered(kind: str, subject: str | None, snapshot: ClusterSnap
     broker = next((candidate for candidate in snapshot.brokers if str(candidate.id) == subject), None)
     if kind == ProblemKind.BROKER_NOT_RESPONDING and broker is not None:
         return broker.state is not BrokerState.MISSING
+    if kind == ProblemKind.BROKER_CUT_OFF and broker is not None and broker.state is BrokerState.UP:
+        return snapshot.quorum is not None and is_fetching(snapshot.quorum, broker.id) is not False
+    if kind == ProblemKind.BROKER_CATCHING_UP and broker is not None:
+        # The replicas of a broker that is down or silent are listed under another problem.
+        is_running = broker.state is BrokerState.UP and broker.silent_since is None
+        return broker.id not in snapshot.shares or (is_running and not snapshot.topics.health.unjudged)
     if kind in _BROKER_KINDS and broker is not None and broker.id in snapshot.shares:
         # Without min.insync.replicas, a broker that is still away may still be blocking writes.
         return broker.state is BrokerState.UP or not snapshot.topics.health.unjudged

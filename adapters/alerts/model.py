@@ -37,6 +37,8 @@ class Sighting:
     """Whether it counts towards the limit of alerts per kind: thousands of groups or connectors can fail at once."""
     related: tuple[tuple[str, str | None], ...] = ()
     """The kind and subject of problems that would make this one red. A downgrade waits until they are ruled out."""
+    critical_hold_s: float | None = None
+    """A separate pending period for the time in which the problem is critical."""
 
 
 @frozen

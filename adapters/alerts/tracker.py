@@ -105,6 +105,8 @@ class AlertTracker:
         """Each cause's last severity seen by this process (None if healthy), and the time since which it has held."""
         self._warning_since: dict[str, float] = {}
         """The time since which each cause with a critical alert is known to be only a warning."""
+        self._critical: dict[str, tuple[float, float]] = {}
+        """How long each cause with a `critical_hold_s` has been critical in total, and when it last was."""
         self._restored: set[str] = set()
         """The causes that were active when the previous process stopped, and that have not been evaluated since."""
         self._firing: Counter[tuple[str, Severity]] = Counter()
@@ -127,7 +129,8 @@ class AlertTracker:
 
     def update(self, sightings: Iterable[Sighting], is_seen_well: IsRecovered, now: float) -> list[Alert]:
         """Update the tracker with the problems observed now, and return the alerts that fire or resolve as a result."""
-        seen = {sighting.cause: sighting for sighting in sightings}
+        # If several problems share a cause, one that nothing explains represents it.
+        seen = {each.cause: each for each in sorted(sightings, key=lambda each: not each.is_explained)}
         self._forget_absent(now)
         over_limit = self._causes_over_limit()
         for kind, names in over_limit.items():
@@ -215,15 +218,30 @@ class AlertTracker:
         steady_s = self._track_severity(observation.cause, observation.severity, now)
         for entry in cause.entries:
             entry.alert = replace(entry.alert, annotations=observation.annotations)
+        is_critical_due = self._is_critical_due(observation, steady_s, now)
         if not cause.entries:
             is_due = now - cause.held_from >= _pending_period_s(cause, observation) and steady_s >= SETTLE_S
+            is_due = is_due if is_critical_due is None else is_critical_due
             return self._fire_first(cause, observation, now) if is_due else []
         if cause.entries[-1].alert.severity is Severity.RED:
             return self._downgrade(cause, observation, is_recovered, now)
         is_due = observation.severity is Severity.RED and steady_s >= min(
             observation.hold_s, ESCALATION_PENDING_S
         )
-        return [self._fire(cause, observation, now - steady_s)] if is_due else []
+        return [self._fire(cause, observation, now - steady_s)] if is_due or is_critical_due else []
+
+    def _is_critical_due(self, observation: Sighting, steady_s: float, now: float) -> bool | None:
+        """Return whether a cause has been critical for its `critical_hold_s`, or None if that does not apply.
+
+        Like any pending period, this one pauses during a short break and resets after `RESOLVE_AFTER_S`.
+        """
+        if observation.critical_hold_s is None or observation.severity is not Severity.RED:
+            return None
+        total_s, seen_at = self._critical.get(observation.cause, (0.0, now))
+        is_same_episode = 0 <= now - seen_at < RESOLVE_AFTER_S
+        total_s = max(steady_s, total_s + min(steady_s, now - seen_at) if is_same_episode else 0.0)
+        self._critical[observation.cause] = total_s, now
+        return total_s >= observation.critical_hold_s and steady_s >= SETTLE_S
 
     def _fire_first(self, cause: _Cause, observation: Sighting, now: float) -> list[Alert]:
         """Fire and return a cause's first alert, or return nothing if its kind has reached the alert limit."""
@@ -290,6 +308,7 @@ class AlertTracker:
         del self._causes[name]
         self._steady.pop(name, None)
         self._warning_since.pop(name, None)
+        self._critical.pop(name, None)
         self._restored.discard(name)
         self.is_changed = True
 

@@ -46,6 +46,8 @@ class BrokerRegistry:
     _members: set[int] = field(default_factory=set)
     """The IDs of brokers that were registered and are still expected to be."""
     _has_updated: bool = False
+    _knows_registrations: bool = False
+    """Whether `_members` also has the registered brokers that are down."""
 
     def update(
         self, registered: Sequence[Broker] | None, shares: Mapping[int, BrokerShare], now: float
@@ -69,6 +71,7 @@ class BrokerRegistry:
     def keep_only(self, brokers: Collection[int]) -> None:
         """Stop expecting all brokers but these. Any other broker counts as missing only if it holds a replica."""
         self._members.intersection_update(brokers)
+        self._knows_registrations = bool(brokers)
 
     def forget(self, broker: int) -> None:
         """Stop expecting a broker that was unregistered."""
@@ -82,15 +85,19 @@ class BrokerRegistry:
     def recall(self, seen: Sequence[Broker]) -> None:
         """Restore the registry from the brokers that another registry has seen."""
         self._merge_polled_broker = {broker.id: broker for broker in seen}
-        self._members = {broker.id for broker in seen if broker.host is not None}
+        self._members = {
+            broker.id for broker in seen if broker.host is not None and not broker.is_unregistered
+        }
+        self._knows_registrations = any(broker.is_unregistered for broker in seen)
         self._has_updated = bool(seen)
 
     def _missing_broker(self, broker_id: int) -> Broker:
         """Return the broker marked as missing, with its last known details."""
-        seen = self._merge_polled_broker.get(broker_id)
-        if seen is None:
-            return Broker(broker_id, None, None, None, BrokerState.MISSING)
-        return replace(seen, state=BrokerState.MISSING)
+        seen = self._merge_polled_broker.get(broker_id) or Broker(
+            broker_id, None, None, None, BrokerState.MISSING
+        )
+        is_unregistered = self._knows_registrations and broker_id not in self._members
+        return replace(seen, state=BrokerState.MISSING, is_unregistered=is_unregistered)
 
     def _merge_with_previous(self, broker: Broker, now: float) -> Broker:
         """Return the broker with its version, its last known address and the time when it entered its current state."""

@@ -65,6 +65,8 @@ class Broker:
     """
     silent_since: float | None = None
     """The time since which the broker has not responded to ktui, while the cluster still lists it as active."""
+    is_unregistered: bool = False
+    """Whether a missing broker is known to have no registration. A stopped KRaft broker keeps its own."""
 
     @property
     def release(self) -> str | None:
@@ -95,6 +97,13 @@ class QuorumReplica:
     caught_up_age_s: float | None
     """The seconds since the replica was last caught up, by the leader's clock, or None if unknown."""
     endpoint: str | None = None
+    directory_id: str | None = None
+    """The ID of the node's metadata directory, which tells the disks of one node ID apart.
+
+    It is None before Kafka 3.9, and for the voters of a static quorum.
+    """
+    fetch_age_s: float | None = None
+    """The seconds since the replica last fetched from the leader, by the leader's clock, or None if unknown."""
 
 
 @frozen
@@ -126,6 +135,15 @@ class ControllerProbe:
     epoch: int | None = None
     log_end: int | None = None
     """The controller's log end offset, as the last leader knew it."""
+    directory_id: str | None = None
+    """The voter's directory ID, as the last leader knew it."""
+    is_replaced: bool = False
+    """Whether the last leader saw this node with another disk, so that it does not vote even if it responds."""
+
+    @property
+    def can_vote(self) -> bool:
+        """Return whether the controller responds and is still the voter that the quorum expects."""
+        return bool(self.answers) and not self.is_replaced
 
 
 @frozen
@@ -166,6 +184,9 @@ REASSIGNMENTS: Final = "reassignments"
 """The `what` of the failure reported when reassignments cannot be listed."""
 VERSIONS: Final = "broker versions"
 """The `what` of the failure reported when a broker does not respond to ktui, whatever other nodes report about it."""
+_CUT_OFF: Final = "current metadata"
+"""The `what` of the failure reported when a broker responds, but does not reach the quorum. Its `where` is the broker.
+"""
 THROTTLE: Final = "throttle"
 """The `what` of the warning that a reassignment left a throttle behind. Its `where` is the broker."""
 INTERNAL_TOPIC: Final = "internal topic"

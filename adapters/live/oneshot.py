@@ -132,6 +132,7 @@ class OpenCluster:
             return (
                 snapshot if snapshot.listener_fault else replace(snapshot, faults=(fault, *snapshot.faults))
             )
+        snapshot = await self._with_cut_off_brokers(snapshot)
         refusing = await self._cluster.poll.kind.find_refusing_brokers()
         # Without a quorum, the broker poller marks dead brokers too, and they are then no longer probed above.
         refusing |= _missing_brokers(self.newest()) - _missing_brokers(snapshot)
@@ -159,6 +160,19 @@ class OpenCluster:
             async with network_timeout(min(_MIN_ISR_TIMEOUT_S, self.target.timeout_s), self.pool.network):
                 await settings.all_asked.wait()
         return True
+
+    async def _with_cut_off_brokers(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Check for brokers that do not reach the quorum. If there is one, the snapshot may be its stale view."""
+        poll = self._cluster.poll
+        if poll.state.scope.follows_changes:
+            return snapshot  # The pollers keep checking by themselves.
+        await poll.cut_off.poll()
+        if not poll.state.fault_locations(poll.cut_off.what):
+            return snapshot
+        with suppress(AdapterError):
+            await poll.topics.poll()
+            await poll.brokers.poll()
+        return await self.snapshot()
 
     async def load_topics(self, names: Iterable[str]) -> ClusterSnapshot:
         """Read those of the topics that the scope left out, and return the snapshot. Raises AdapterError."""

@@ -9,11 +9,13 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.source import EventSink
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.polling._cut_off import CutOffPoller
 from ktui.adapters.polling.advertised import AdvertisedPoller
 from ktui.adapters.polling.brokers import BrokersPoller
 from ktui.adapters.polling.certificates import CertificatesPoller
@@ -87,8 +89,8 @@ class PollSource:
         self.topics = self._create_topics_poller(
             ahead, with_settings=with_settings, counts_hidden=counts_hidden
         )
-        self.each_controller = EachControllerPoller(self.state)
-        self.controller = ControllerPoller(self.state, self.each_controller.learn)
+        self.each_controller, self.cut_off = EachControllerPoller(self.state), CutOffPoller(self.state)
+        self.controller = ControllerPoller(self.state, self._on_quorum)
         self.kind = ModePoller(self.state, self.settings.on_releases)
         self.brokers = BrokersPoller(self.state, self._on_brokers, snapshot)
         self.liveness = LivenessPoller(self.state, self.brokers.hurry)
@@ -150,6 +152,7 @@ class PollSource:
             self._pollers += [self.throttles, self.log_dirs if with_log_dirs else self.disks]
         if with_log_dirs and counts_hidden:
             self.topics.hidden.listings_read = self.log_dirs.first_round
+        self._pollers += [self.cut_off] if self.state.scope.follows_changes else []
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
@@ -300,6 +303,10 @@ class PollSource:
     def period_s(self) -> float:
         """Return the interval between broker polls, in seconds."""
         return self.brokers.period_s() * self.state.pace
+
+    def _on_quorum(self, response: QuorumResponse | None) -> None:
+        self.each_controller.learn(response)
+        self.cut_off.learn(response)
 
     def _on_log_change(self) -> None:
         """Poll topics, settings and reassignments at once when the metadata log starts or stops covering them."""

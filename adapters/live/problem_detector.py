@@ -15,7 +15,11 @@ from ktui.adapters.cluster.model import (
     ClusterSnapshot,
     is_same_except_quorum,
 )
+from ktui.adapters.cluster.problems._catching_up import CatchUpProblems
+from ktui.adapters.cluster.problems._flapping import FlappingBrokers
+from ktui.adapters.cluster.problems._replaced_disks import ReplacedDisks
 from ktui.adapters.cluster.problems.brokers import (
+    _check_cut_off_brokers,
     check_cluster_mismatch,
     check_cluster_unreachable,
     check_down_brokers,
@@ -31,7 +35,6 @@ from ktui.adapters.cluster.problems.notes import (
     check_single_replica_topics,
     check_unfinalized_upgrade,
 )
-from ktui.adapters.cluster.problems.partitions import check_unhealthy_partitions
 from ktui.adapters.cluster.problems.reassignments import check_stalled_reassignments
 from ktui.adapters.cluster.problems.storage import check_log_directories
 from ktui.adapters.cluster.problems.unclean import UncleanProblems
@@ -60,6 +63,7 @@ CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     check_silent_brokers,
     check_cluster_mismatch,
     check_down_brokers,
+    _check_cut_off_brokers,
     check_log_directories,
     check_internal_topics,
     check_leftover_throttles,
@@ -70,7 +74,6 @@ CLUSTER_CHECKS: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
 MAX_NAMED_BROKERS: Final = 3
 """The maximum number of unresponsive brokers to name. Above this, only their count is given."""
 TOPIC_CHECKS: Final[tuple[Callable[[ClusterSnapshot, ProblemLimits], Iterator[Problem]], ...]] = (
-    check_unhealthy_partitions,
     check_stalled_reassignments,
     check_single_replica_topics,
     check_blocked_deletions,
@@ -89,6 +92,9 @@ class ProblemDetector:
         self.slow_brokers: tuple[SlowBroker, ...] = ()
         self._screen = screen or ScreenPriority()
         self._tracker = ProblemTracker()
+        self._catching_up = CatchUpProblems()
+        self._flapping = FlappingBrokers()
+        self._disks = ReplacedDisks()
         self._groups = GroupProblems()
         self._transactions = TransactionProblems()
         self._last_inputs: tuple[object, ...] = ()
@@ -115,14 +121,17 @@ class ProblemDetector:
         if is_same and now < self.changes_at:
             return self._tracker.view
         if not self._last_inputs or self._last_inputs[0] is not snapshot:
-            self._check_snapshot(snapshot)
+            self._check_snapshot(snapshot, now)
         self._last_inputs, self.changes_at = inputs, connector_problems.next_escalation_time(connectors, now)
         found = [problem for check in TIME_DEPENDENT_CHECKS for problem in check(snapshot)]
         found += (mark_if_starting(snapshot, problem) for problem in self._cluster_problems)
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
-        self.changes_at = min(self.changes_at, self.unclean.changes_at)
         found += connector_problems.connector_problems(connectors, now)
         found += check_slow_brokers(self.slow_brokers, snapshot)
+        found = self._disks.add_to(found, snapshot, now, self.unclean.keep_s)
+        found = self._flapping.add_to(found, snapshot, now)
+        expiries = (self.unclean.changes_at, self._disks.changes_at, self._flapping.changes_at)
+        self.changes_at = min(self.changes_at, *expiries)
         found += self._transactions.current(transactions, self.limits)
         found += self._groups.detect(groups, snapshot, connector_problems.problem_keys_by_group(connectors))
         gaps = [*_unchecked_parts(snapshot)]
@@ -131,11 +140,14 @@ class ProblemDetector:
         gaps += (TRANSACTIONS,) if transactions.keeps_failing else ()
         return self._tracker.take(self.limits.filter_problems(found, now), gaps, now)
 
-    def _check_snapshot(self, snapshot: ClusterSnapshot) -> None:
+    def _check_snapshot(self, snapshot: ClusterSnapshot, now: float) -> None:
         """Rerun the cluster and topic checks, unless only the quorum has changed since the last snapshot."""
+        self._disks.follow(snapshot, now)
+        self._flapping.follow(snapshot, now)
         if self._checked_snapshot is None or not is_same_except_quorum(snapshot, self._checked_snapshot):
             paced, limits = self._screen.iterate, self.limits
             found = [problem for check in paced(CLUSTER_CHECKS) for problem in check(snapshot)]
+            found += self._catching_up.check(snapshot, limits, now)
             found += [problem for check in paced(TOPIC_CHECKS) for problem in check(snapshot, limits)]
             self._cluster_problems = found
         self._checked_snapshot = snapshot

@@ -18,6 +18,7 @@ from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import known_leader
 from ktui.adapters.cluster.events import ControllersAsked
 from ktui.adapters.cluster.model import ControllerProbe, Quorum
+from ktui.adapters.cluster.problems._quorum_replicas import replaced_voters
 from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
@@ -58,6 +59,9 @@ class EachControllerPoller(Poller):
         self._last_contact_at: dict[int | str | None, float] = {}
         """When the leader or ktui last heard from each controller, in seconds since the epoch."""
         self._log_ends: dict[int | str | None, int] = {}
+        self._directory_ids: Mapping[int | str | None, str | None] = {}
+        self._replaced: set[str | None] = set()
+        """The directory IDs of the voters whose node has returned with another disk."""
         self._last_results: tuple[ControllerProbe, ...] = ()
 
     def period_s(self) -> float:
@@ -82,6 +86,10 @@ class EachControllerPoller(Poller):
         now, quorum = time.time(), response.quorum
         addresses = {voter.id: _controller_address(response, voter.id) for voter in quorum.voters}
         self._voters = {voter: address or self._voters.get(voter) for voter, address in addresses.items()}
+        self._directory_ids = {voter.id: voter.directory_id for voter in quorum.voters}
+        # A new leader lists the new disk only once it has fetched.
+        self._replaced &= {voter.directory_id for voter in quorum.voters if not is_caught_up(voter)}
+        self._replaced |= {voter.directory_id for voter in replaced_voters(quorum)}
         for voter in quorum.voters:
             if voter.log_end_offset is not None:
                 self._log_ends[voter.id] = voter.log_end_offset
@@ -187,7 +195,11 @@ class EachControllerPoller(Poller):
             self._last_contact_at[key] = now
         is_reported_by_leader = result.answers and self._has_leader
         return replace(
-            result, since=since, log_end=None if is_reported_by_leader else self._log_ends.get(key)
+            result,
+            since=since,
+            log_end=None if is_reported_by_leader else self._log_ends.get(key),
+            directory_id=self._directory_ids.get(key),
+            is_replaced=self._directory_ids.get(key) in self._replaced,
         )
 
 
@@ -219,9 +231,10 @@ def _is_silence(error: AdapterError) -> bool:
 def _has_majority(probes: Sequence[ControllerProbe]) -> bool | None:
     """Return whether a majority of the voters responds, or None if too few of them can be checked."""
     majority, down = quorum_majority(len(probes)), confirmed_down_controllers(probes)
-    if sum(1 for probe in probes if probe.answers) >= majority:
+    if sum(probe.can_vote for probe in probes) >= majority:
         return True
-    return False if down and len(probes) - len(down) < majority else None
+    lost = sum(probe in down or probe.is_replaced for probe in probes)
+    return False if lost and len(probes) - lost < majority else None
 
 
 def _has_lagging_voter(quorum: Quorum) -> bool:

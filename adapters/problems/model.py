@@ -31,7 +31,10 @@ class ProblemKind(StrEnum):
     ZOOKEEPER_UNREACHABLE = "zookeeper-unreachable"
     BROKER_MISSING = "broker-missing"
     BROKER_FENCED = "broker-fenced"
+    BROKER_CUT_OFF = "broker-cut-off"
     BROKER_NOT_RESPONDING = "broker-not-responding"
+    BROKER_DISK_REPLACED = "broker-disk-replaced"
+    BROKER_FLAPPING = "broker-flapping"
     PARTITIONS_OFFLINE = "partitions-offline"
     UNDER_MIN_ISR = "under-min-isr"
     UNCLEAN_ELECTION = "unclean-election"
@@ -44,6 +47,7 @@ class ProblemKind(StrEnum):
     CONNECTOR_FAILED = "connector-failed"
     TASK_FAILED = "task-failed"
     CONTROLLER_MISSING = "controller-missing"
+    BROKER_CATCHING_UP = "broker-catching-up"
     UNDER_REPLICATED = "under-replicated"
     SLOW_BROKER = "slow-broker"
     GROUP_BEHIND = "group-behind"
@@ -93,6 +97,9 @@ class ProblemSubject:
     """The first offset of the transaction that holds the partition back."""
     waiting_groups: tuple[str, ...] = ()
     """The groups that wait for that transaction, or only the first few if there are many."""
+    directory_id: str | None = None
+    """The directory ID that a node had before its disk was replaced."""
+    new_directory_id: str | None = None
 
 
 @frozen
@@ -191,6 +198,12 @@ class SuggestedAction(StrEnum):
     """Renew ktui's own credentials. The cluster may be healthy."""
     DIAGNOSE_BROKER = "diagnose-broker"
     """Run `ktui broker why`."""
+    RESTART_BROKER = "restart-broker"
+    """Restart the broker's process, outside ktui, because it registers only at startup."""
+    CHECK_QUORUM_ACCESS = "check-quorum-access"
+    """Fix the controller addresses in the broker's config, or its network path to them."""
+    REPLACE_VOTER = "replace-voter"
+    """Remove the voter with the old directory ID, then add the node again, with `kafka-metadata-quorum`."""
 
 
 @method_aliases(colours="affects_health")

@@ -17,7 +17,7 @@ from ktui.adapters.problems.model import (
 RecoveryStep: TypeAlias = tuple[Problem, ...]
 """Problems of one kind that can be fixed in any order."""
 
-_ACTIONS: Final = (SuggestedAction.START, SuggestedAction.CHECK_BROKER)
+_ACTIONS: Final = (SuggestedAction.START, SuggestedAction.CHECK_BROKER, SuggestedAction.RESTART_BROKER)
 _DOWN_KINDS: Final = (ProblemKind.BROKER_FENCED, ProblemKind.BROKER_MISSING)
 _BROKER_KINDS: Final = (ProblemKind.BROKER_NOT_RESPONDING, ProblemKind.BROKER_MISSING)
 
@@ -82,7 +82,8 @@ def _broker_steps(pending: Sequence[Problem]) -> Iterator[RecoveryStep]:
         step = {
             problem.key: problem
             for problem in ready
-            if problem.kind is first.kind and problem.may_be_running == first.may_be_running
+            if (problem.kind, problem.next, problem.may_be_running)
+            == (first.kind, first.next, first.may_be_running)
         }
         yield tuple(sorted(step.values(), key=lambda problem: problem.about.broker or 0))
         pending = [problem for problem in pending if problem.key not in step]

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode, QuorumReplica
+from ktui.adapters.cluster.problems._quorum_replicas import replaced_voters
 from ktui.adapters.cluster.problems.controllers import confirmed_down_controllers, quorum_majority
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log
 from ktui.adapters.restarts.model import MissingEvidence, ReasonKind, UnsafeReason
@@ -32,6 +33,8 @@ class ControllerQuorum:
     """A reason that blocks every stop: there is no active controller, or it is unknown."""
     are_all_known: bool = True
     """Whether a node that is not in `voters` is certainly not a voter."""
+    replaced: tuple[tuple[int, str], ...] = ()
+    """The ID and directory ID of each voter whose node has returned with another disk."""
 
     def is_down(self, node: int) -> bool:
         """Return whether the node certainly runs no controller that the quorum depends on."""
@@ -54,7 +57,11 @@ class ControllerQuorum:
         behind = others - self.able
         is_unavoidable = is_alone and not behind and len(self.voters) - 1 < needed
         awaited = behind if len(others) >= min(needed, len(self.voters) - 1) else ()
-        return UnsafeReason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(awaited))), is_unavoidable
+        replaced = tuple(voter for voter in self.replaced if voter[0] in awaited)
+        reason = UnsafeReason(
+            ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(awaited)), replaced_voters=replaced
+        )
+        return reason, is_unavoidable
 
 
 def controller_quorum(snapshot: ClusterSnapshot) -> ControllerQuorum:
@@ -81,10 +88,12 @@ def controller_quorum(snapshot: ClusterSnapshot) -> ControllerQuorum:
         voter.id for voter in quorum.voters if voter.id == quorum.leader_id or _is_caught_up(snapshot, voter)
     )
     voters = frozenset(voter.id for voter in quorum.voters)
+    replaced = tuple(sorted((voter.id, voter.directory_id or "") for voter in replaced_voters(quorum)))
     # A leader that has lost its followers keeps responding for a while (before Kafka 3.7, indefinitely).
-    lost = UnsafeReason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(voters - caught_up)), is_so_now=True)
+    behind = tuple(sorted(voters - caught_up))
+    lost = UnsafeReason(ReasonKind.NO_MAJORITY, waits_for=behind, is_so_now=True, replaced_voters=replaced)
     general = lost if len(caught_up) < quorum_majority(len(voters)) else None
-    return ControllerQuorum(voters, caught_up, gone - caught_up, quorum.leader_id, general)
+    return ControllerQuorum(voters, caught_up, gone - caught_up, quorum.leader_id, general, replaced=replaced)
 
 
 def _is_caught_up(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:

@@ -148,6 +148,8 @@ class UnsafeReason:
     """The underlying error, if any."""
     is_permanent: bool = False
     """Whether waiting cannot help, as with a missing permission."""
+    replaced_voters: tuple[tuple[int, str], ...] = ()
+    """The ID and old directory ID of each voter in `waits_for` that has a new disk, and so cannot catch up."""
 
     @property
     def precondition(self) -> Precondition:

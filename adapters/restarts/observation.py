@@ -25,6 +25,7 @@ _PARTITION_PROBLEMS: Final = (
     ProblemKind.UNDER_MIN_ISR,
     ProblemKind.UNDER_REPLICATED,
 )
+_OUT_OF_SYNC_KINDS: Final = (ProblemKind.UNDER_REPLICATED, ProblemKind.BROKER_CATCHING_UP)
 
 
 def count_displaced_leaders(topics: TopicMap) -> Mapping[int, int]:
@@ -114,7 +115,7 @@ def unexplained_problems(
     """Yield the keys of critical and under-replication problems that the restarting nodes do not explain."""
     for problem in problems:
         about = problem.about
-        is_broken = problem.severity is Severity.RED or problem.kind is ProblemKind.UNDER_REPLICATED
+        is_broken = problem.severity is Severity.RED or problem.kind in _OUT_OF_SYNC_KINDS
         if not is_broken or about.broker in restarting or about.controller in restarting:
             continue
         if not _is_caused_by_restart(problem, snapshot, restarting):

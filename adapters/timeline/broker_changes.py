@@ -25,6 +25,8 @@ class BrokerChangeDetector:
     _epochs: dict[int, int] = field(default_factory=dict)
     """The latest epoch of every broker that has ever registered."""
     _seen: set[int] = field(default_factory=set)
+    _addresses: dict[int, str] = field(default_factory=dict)
+    """The last address of every broker. Without epochs, a new address is the only sign of a quick restart."""
 
     def update(self, source: SourceName, brokers: Mapping[int, Broker]) -> list[BrokerTransition]:
         """Store a new broker list and return the changes since the previous list. The first list yields none."""
@@ -33,6 +35,7 @@ class BrokerChangeDetector:
         if source is not self.source:
             is_first, self.source = self.source is None, source
             self._epochs.clear()
+            self._addresses.clear()
             steps = [] if is_first else list(_liveness_changes(before, brokers))
         elif brokers == before:
             return []
@@ -43,6 +46,11 @@ class BrokerChangeDetector:
                 for step in self._transitions(before.get(broker), brokers.get(broker))
             ]
         self._epochs.update((b.id, b.epoch) for b in brokers.values() if b.epoch is not None)
+        self._addresses.update(
+            (b.id, f"{b.host}:{b.port}")
+            for b in brokers.values()
+            if b.host and b.state is not BrokerState.MISSING
+        )
         return steps
 
     def has_seen(self, broker: int) -> bool:
@@ -56,6 +64,7 @@ class BrokerChangeDetector:
                 yield (EventKind.BROKER_LEFT, previous.id, BrokerState.MISSING, None)
             return
         known_epoch = self._epochs.get(current.id)
+        known_address, address = self._addresses.get(current.id), f"{current.host}:{current.port}"
         was_present = previous is not None and previous.state is not BrokerState.MISSING
         if known_epoch is not None and current.epoch is not None and known_epoch != current.epoch:
             yield (
@@ -63,6 +72,13 @@ class BrokerChangeDetector:
                 current.id,
                 current.state,
                 f"epoch {known_epoch} → {current.epoch}",
+            )
+        elif known_epoch is None and current.host and known_address not in (None, address):
+            yield (
+                EventKind.BROKER_RESTARTED,
+                current.id,
+                current.state,
+                f"address {known_address} → {address}",
             )
         elif previous is None or (not was_present and current.state is BrokerState.UP):
             yield (EventKind.BROKER_JOINED, current.id, current.state, None)

@@ -129,9 +129,10 @@ def test_copies_come_back_slowly(watcher: Watcher, throttled: Watcher) -> None:
         fill(watcher, *topics)
         real.cluster.inject_fault(FaultAction.RESTART, "broker-3")
         real.done("config", "set", "--topic", "refusing", "min.insync.replicas=3")
-        wrong = ("red under-min-isr:refusing", "amber under-replicated:lagging", slowed)
+        wrong = ("red broker-catching-up:3", slowed)
         view = watcher.wait("copies come back slowly", *wrong)
-        refusing, lagging = (view.by_key[each.split()[1]] for each in wrong[:2])
+        refusing, lagging = view.by_key["under-min-isr:refusing"], view.by_key["under-replicated:lagging"]
+        assert {refusing.explained_by, lagging.explained_by} == {"broker-catching-up:3"}
         assert (refusing.effect.refuse_writes, refusing.next) == (1, SuggestedAction.LOOK)
         assert (lagging.effect.partitions, lagging.next) == (1, SuggestedAction.WAIT)
         assert {*watcher.status()} == {*wrong}

@@ -114,8 +114,13 @@ def test_a_broker_is_fenced(watcher: Watcher, tmp_path: Path) -> None:
     with cut_off(watcher.real.cluster, 3, tmp_path) as to_controllers:
         watcher.wait("a broker is somewhere else")
         to_controllers.close()
-        (problem,) = watcher.wait("no controller hears of it", "amber broker-fenced:3").counted_problems
-        assert problem.next is SuggestedAction.LOOK
+        watcher.wait("no controller hears of it", "amber broker-fenced:3")
+        watcher.wait_for(
+            "the cause is named",
+            lambda view: (
+                [each.next for each in view.counted_problems] == [SuggestedAction.CHECK_QUORUM_ACCESS]
+            ),
+        )
         assert [*watcher.status()] == ["amber broker-fenced:3"]
         watcher.comes_late("amber broker-fenced:3")
     watcher.real.cluster.inject_fault(FaultAction.RESTART, "broker-3")

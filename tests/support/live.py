@@ -35,6 +35,7 @@ class Live:
         self.feed = Feed(of)
         self.snapshot, self.rates, self.timeline = ClusterSnapshot(), EMPTY_RATES, EMPTY_TIMELINE
         self.count = 0
+        self.on_state: Callable[[ClusterState], None] = lambda state: None
         self._came = threading.Condition()
 
     def __enter__(self) -> Self:
@@ -47,6 +48,7 @@ class Live:
         self.feed.stop()
 
     def _take(self, picture: ClusterState) -> None:
+        self.on_state(picture)
         with self._came:
             self.snapshot, self.rates, self.timeline = picture.snapshot, picture.rates, picture.timeline
             self.count += 1

@@ -20,6 +20,7 @@ from ktui.adapters.problems.model import (
 )
 from ktui.frozen import frozen
 from ktui.tui.problems._partition_counts import impact_counts
+from ktui.tui.text._voter_steps import replace_voter_steps
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
@@ -48,7 +49,7 @@ class NextStep:
 
 def problem_title(problem: Problem) -> str:
     """Return a problem's title, such as `broker 3 is missing`."""
-    return _TITLES[problem.kind](problem)
+    return (_TITLES_BY_ACTION.get(problem.next) or _TITLES[problem.kind])(problem)
 
 
 def subject_names(problems: Iterable[Problem]) -> tuple[str, ...]:
@@ -161,6 +162,10 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper is not responding",
     ProblemKind.BROKER_MISSING: _broker_title("is missing"),
     ProblemKind.BROKER_FENCED: _broker_title("is fenced"),
+    ProblemKind.BROKER_CUT_OFF: _broker_title("cannot reach the quorum"),
+    ProblemKind.BROKER_DISK_REPLACED: _broker_title("has a new, empty disk"),
+    ProblemKind.BROKER_FLAPPING: _broker_title("keeps dropping out"),
+    ProblemKind.BROKER_CATCHING_UP: _broker_title("is catching up"),
     ProblemKind.BROKER_NOT_RESPONDING: _broker_title("is not responding"),
     ProblemKind.SLOW_BROKER: _broker_title("is slow"),
     ProblemKind.PARTITIONS_OFFLINE: _topic_title("is offline", "more topics are offline"),
@@ -197,6 +202,12 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.DELETION_WAITS: _topic_title("is pending deletion", "more topics are pending deletion"),
     ProblemKind.LEADERS_AWAY: lambda problem: f"{counted(problem.effect.count or 1, 'non-preferred leader')}",
 }
+_TITLES_BY_ACTION: Final[Mapping[SuggestedAction, Callable[[Problem], str]]] = {
+    SuggestedAction.RESTART_BROKER: _broker_title("runs unregistered"),
+    SuggestedAction.CHECK_QUORUM_ACCESS: _TITLES[ProblemKind.BROKER_CUT_OFF],
+    SuggestedAction.REPLACE_VOTER: lambda problem: f"{_controller_label(problem)} has a new disk",
+}
+"""The titles for a node that is missing or fenced for a known reason."""
 
 
 def _unclean_election_title(problem: Problem) -> str:
@@ -277,8 +288,12 @@ def next_step(problem: Problem) -> NextStep:
     match problem.next:
         case SuggestedAction.CHECK_BROKER:
             return NextStep(f"check broker {about.broker}")
-        case SuggestedAction.START:
+        case SuggestedAction.START | SuggestedAction.RESTART_BROKER:
             return NextStep(_describe_start(problem))
+        case SuggestedAction.CHECK_QUORUM_ACCESS:
+            return NextStep("check its quorum access")
+        case SuggestedAction.REPLACE_VOTER:
+            return NextStep(f"replace voter {about.controller}")
         case SuggestedAction.FREE_SPACE:
             return NextStep("balance disks", "balance")
         case SuggestedAction.RENEW:
@@ -322,7 +337,20 @@ def _describe_start(problem: Problem) -> str:
         return "restore quorum first" if is_quorum else "start ZooKeeper first"
     if first := [*map(str, problem.start_first or ())]:
         return f"start {plural(len(first), 'broker')} {join_with_conjunction(first, 'and')} first"
-    return f"{'check' if problem.may_be_running else 'start'} {_component_to_start(problem)}"
+    return f"{_start_verb(problem)} {_component_to_start(problem)}"
+
+
+def _start_verb(problem: Problem) -> str:
+    """Return what to do with a node that is down: start it, or else restart or check it if it is running."""
+    if problem.next is SuggestedAction.RESTART_BROKER:
+        return "restart"
+    return "start" if problem.next is SuggestedAction.START and not problem.may_be_running else "check"
+
+
+def _manual_steps(problem: Problem) -> Sequence[str]:
+    """Return the commands for a next step that needs Kafka's own tools, or nothing for any other."""
+    is_manual = problem.next is SuggestedAction.REPLACE_VOTER
+    return replace_voter_steps(problem.about.controller, problem.about.directory_id) if is_manual else ()
 
 
 def _component_to_start(problem: Problem) -> str:
@@ -366,8 +394,9 @@ def _controllers_for_majority(problem: Problem) -> str:
 
 def shell_step(problem: Problem) -> str:
     """Return the next step for CLI and JSON output: a ktui command if one applies, or else a description."""
-    arguments = _cli_arguments(problem)
-    return join_ktui_args(arguments) if arguments else next_step(problem).words
+    if arguments := _cli_arguments(problem):
+        return join_ktui_args(arguments)
+    return ", then ".join(_manual_steps(problem)) or next_step(problem).words
 
 
 def _cli_arguments(problem: Problem) -> Sequence[str]:

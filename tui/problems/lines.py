@@ -13,6 +13,7 @@ from ktui.tui.problems._partition_counts import impact_counts
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
+    _manual_steps,
     describe_effect,
     fit_problem_title,
     next_step,
@@ -184,6 +185,8 @@ def impact_lines(
         yield (TextRun("Error    ", Tone.TITLE), TextRun(safe(zookeeper_error(problem.reason)), Tone.MUTED))
     elif problem.reason:
         yield (TextRun(safe(problem.reason), Tone.MUTED),)
+    for position, step in enumerate(_manual_steps(problem), 1):
+        yield (TextRun(f"{position}. {step}"),)
     if problem.kind is ProblemKind.UNCLEAN_ELECTION:
         yield (TextRun(_unclean_explanation(problem), Tone.MUTED),)
     if problem.kind is ProblemKind.HANGING_TRANSACTION:

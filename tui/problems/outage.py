@@ -150,8 +150,9 @@ def _no_controller_headline(snapshot: ClusterSnapshot) -> str:
         return "No active controller: the only controller is not responding."
     if not responding:
         return f"No active controller: none of the {len(queried)} controllers is reachable from this host."
-    status = f"{responding} of {len(queried)} controllers responding"
-    if responding < needed:
+    voting = sum(controller.can_vote for controller in queried)
+    status = f"{voting} of {len(queried)} {'controllers' if voting == responding else 'voters'} responding"
+    if voting < needed:
         return f"The quorum has no majority: {status}, {needed} required."
     return f"The quorum is electing a leader: {status}."
 

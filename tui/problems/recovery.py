@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.common.formats import plural
 from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import RecoveryStep
-from ktui.tui.problems.descriptions import join_with_conjunction, next_step
+from ktui.tui.problems.descriptions import _start_verb, join_with_conjunction, next_step
 from ktui.tui.text.formats import counted
 
 _MAX_NAMED_BROKERS: Final = 6
@@ -25,8 +25,7 @@ def describe_step(step: RecoveryStep) -> str:
         return next_step(first).words
     names = [str(problem.about.broker) for problem in step[:_MAX_NAMED_BROKERS]]
     names += [f"{len(step) - len(names):,} more"] if len(step) > len(names) else []
-    verb = "start" if first.next is SuggestedAction.START and not first.may_be_running else "check"
-    return f"{verb} {plural(len(step), 'broker')} {join_with_conjunction(names, 'and')}"
+    return f"{_start_verb(first)} {plural(len(step), 'broker')} {join_with_conjunction(names, 'and')}"
 
 
 def describe_recovery(steps: Sequence[RecoveryStep], width: int | None = None) -> str:

@@ -16,6 +16,8 @@ from ktui.widgets.text.cells import TextRun, Tone
 _SYMBOLS: Final = {
     NodeCondition.UP: TextRun("●", Tone.GOOD),
     NodeCondition.NOT_RESPONDING: TextRun("▲", Tone.WARN),
+    NodeCondition.CUT_OFF: TextRun("✕", Tone.BAD),
+    NodeCondition.REPLACED: TextRun("✕", Tone.BAD),
     NodeCondition.FENCED: TextRun("▲", Tone.WARN),
     NodeCondition.SHUTTING_DOWN: TextRun("▼", Tone.WARN),
     NodeCondition.MISSING: TextRun("✕", Tone.BAD),

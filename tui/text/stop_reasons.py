@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.restarts.model import MissingEvidence, Precondition, ReasonKind, StopVerdict, UnsafeReason
+from ktui.tui.text._voter_steps import replace_voter_steps
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
 
@@ -72,13 +73,18 @@ def _warning_formatter(impact: str, singular: str, plural: str) -> Callable[[Uns
 
 def _describe_no_majority(reason: UnsafeReason) -> str:
     """Explain that there is no active controller, or that the quorum would lose its majority."""
+    behind = [node for node in reason.waits_for if node not in dict(reason.replaced_voters)]
+    replaced = "".join(
+        f"; controller {node} has a new disk and no longer votes: {', then '.join(replace_voter_steps(node, old))}"
+        for node, old in reason.replaced_voters
+    )
     if reason.is_so_now:
-        missing = f": start {format_nodes(reason.waits_for, 'controller')}" if reason.waits_for else ""
-        return f"there is no active controller, so no partition would get a new leader{missing}"
-    if not reason.waits_for:
-        return "the quorum would lose its majority: do not stop these nodes at the same time"
-    verb = "has" if len(reason.waits_for) == 1 else "have"
-    return f"the quorum would lose its majority until {format_nodes(reason.waits_for, 'controller')} {verb} caught up"
+        missing = f": start {format_nodes(behind, 'controller')}" if behind else ""
+        return f"there is no active controller, so no partition would get a new leader{missing}{replaced}"
+    if not behind:
+        return f"the quorum would lose its majority{replaced or ': do not stop these nodes at the same time'}"
+    verb = "has" if len(behind) == 1 else "have"
+    return f"the quorum would lose its majority until {format_nodes(behind, 'controller')} {verb} caught up{replaced}"
 
 
 def _describe_needed_for_recovery(reason: UnsafeReason) -> str:

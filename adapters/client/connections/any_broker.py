@@ -45,6 +45,7 @@ class PreferredEndpoints:
         self._bootstrap = bootstrap
         self._chosen: dict[Lane, Endpoint] = {}
         self._locks = {lane: asyncio.Lock() for lane in Lane}
+        self._avoided: frozenset[Address] = frozenset()
 
     def current(self, lane: Lane) -> Endpoint | None:
         """Return the lane's preferred endpoint, or None if none is chosen."""
@@ -81,6 +82,12 @@ class PreferredEndpoints:
         endpoint.failed_at = time.monotonic()
         if self._chosen.get(lane) is endpoint:
             del self._chosen[lane]
+
+    def avoid(self, addresses: frozenset[Address]) -> None:
+        """Use these addresses only if no other one connects, because their brokers respond with stale data."""
+        if addresses - self._avoided:
+            self._chosen.clear()  # A bootstrap address may lead to the same broker under another name.
+        self._avoided = addresses
 
     async def _connect_first(
         self, lane: Lane, deadline: float, *, is_urgent: bool, excluded: Collection[Address] = ()
@@ -121,12 +128,12 @@ class PreferredEndpoints:
         """Return the endpoints in the order to try: two known brokers, the bootstrap servers, then the rest."""
         known = list(self._known())
         random.shuffle(known)
-        known.sort(key=_preference_key)
+        known.sort(key=lambda endpoint: (endpoint.address in self._avoided, _preference_key(endpoint)))
         bootstrap = sorted(
             (endpoint for endpoint in self._bootstrap() if endpoint not in known), key=_preference_key
         )
         first, rest = known[:_KNOWN_BEFORE_BOOTSTRAP], known[_KNOWN_BEFORE_BOOTSTRAP:]
-        return [*first, *bootstrap, *rest]
+        return sorted([*first, *bootstrap, *rest], key=lambda endpoint: endpoint.address in self._avoided)
 
 
 def _preference_key(endpoint: Endpoint) -> tuple[bool, float]:

@@ -14,6 +14,7 @@ from ktui.adapters.client.protocol.error_codes import (
     raise_for_code,
 )
 from ktui.adapters.cluster.model import Quorum, QuorumReplica
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.frozen import frozen
@@ -75,6 +76,7 @@ def _parse_quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, M
         for node in getattr(response, "nodes", ())
     }
     states = (*partition.current_voters, *partition.observers)
+    # A leader that is being removed from the voters is listed as an observer.
     leader = next((state for state in states if state.replica_id == partition.leader_id), None)
 
     def replica(state: Any) -> QuorumReplica:
@@ -84,8 +86,10 @@ def _parse_quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, M
             state.replica_id,
             state.log_end_offset if state.log_end_offset >= 0 else None,
             _replica_lag(state, leader),
-            _seconds_since_caught_up(state, leader),
+            _seconds_since(getattr(state, "last_caught_up_timestamp", -1), leader),
             str(address) if address else None,
+            _directory_id(state),
+            _seconds_since(getattr(state, "last_fetch_timestamp", -1), leader),
         )
 
     quorum = Quorum(
@@ -106,13 +110,18 @@ def _replica_lag(state: Any, leader: Any) -> int | None:
     return max(0, lag)
 
 
-def _seconds_since_caught_up(state: Any, leader: Any) -> float | None:
-    """Return the time since a replica was last caught up, or None if that is unknown.
+def _directory_id(state: Any) -> str | None:
+    """Return a replica's directory ID as Kafka's tools print it, or None if it is absent or all zeros."""
+    raw = getattr(state, "replica_directory_id", None)
+    return topic_id_text(raw) if raw and any(raw) else None
+
+
+def _seconds_since(timestamp: int, leader: Any) -> float | None:
+    """Return the time since one of a replica's timestamps, or None if that is unknown.
 
     This uses the leader's clock, which the leader reports as its own caught-up time (`LeaderState.java`).
     """
     now = getattr(leader, "last_caught_up_timestamp", -1)
-    caught_up = getattr(state, "last_caught_up_timestamp", -1)
-    if now < 0 or caught_up < 0:
+    if now < 0 or timestamp < 0:
         return None
-    return max(0, now - caught_up) / 1000
+    return max(0, now - timestamp) / 1000

@@ -20,7 +20,13 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
 )
 from ktui.adapters.cluster.problems._impact import impact_field, lacks_replica
-from ktui.adapters.cluster.problems.node_states import NodeCondition, broker_health, has_running_controller
+from ktui.adapters.cluster.problems.node_states import (
+    NodeCondition,
+    _cut_off_since,
+    _has_fetched_while_missing,
+    broker_health,
+    has_running_controller,
+)
 from ktui.adapters.cluster.problems.replica_deficits import (
     DeficitCounts,
     ReplicaDeficit,
@@ -59,6 +65,12 @@ _ALL_STALE_WARNING: Final = (
     "losing records"
 )
 _STARTING: Final = "this node's controller is up, so the broker is probably still starting"
+_RUNNING: Final = "it fetches the metadata log, so its process is running; it may still be starting"
+_UNREGISTERED: Final = "it fetches the metadata log, but a broker registers only at startup"
+_NO_QUORUM_ACCESS: Final = (
+    "its metadata is stale; check controller.quorum.bootstrap.servers or controller.quorum.voters, and its "
+    "network path to the controllers"
+)
 CLUSTER_UNREACHABLE_KEY: Final = problem_key(ProblemKind.CLUSTER_UNREACHABLE, ProblemSubject())
 
 
@@ -161,6 +173,8 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         reason = None if first is None else _STALE_WARNING if first else _MAYBE_STALE_WARNING
         if first and _has_start_order_cycle(broker.id, order):
             first, reason = (), _ALL_STALE_WARNING
+        if action is SuggestedAction.LOOK and _cut_off_since(snapshot, broker.id) is not None:
+            action, reason = SuggestedAction.CHECK_QUORUM_ACCESS, _NO_QUORUM_ACCESS
         yield Problem(
             DOWN_BROKER_KINDS[broker.state],
             ProblemSubject(broker=broker.id),
@@ -179,9 +193,34 @@ def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
     if problem.kind is not ProblemKind.BROKER_MISSING or problem.about.broker is None:
         return problem
     broker = snapshot.broker(problem.about.broker)
-    if broker is None or not has_running_controller(snapshot, broker):
+    if broker is None:
         return problem
-    return replace(problem, may_be_running=True, reason=problem.reason or _STARTING)
+    is_running = _has_fetched_while_missing(snapshot, broker)
+    if is_running and broker.is_unregistered:
+        return replace(problem, next=SuggestedAction.RESTART_BROKER, reason=problem.reason or _UNREGISTERED)
+    if has_running_controller(snapshot, broker):
+        return replace(problem, may_be_running=True, reason=problem.reason or _STARTING)
+    return replace(problem, may_be_running=True, reason=problem.reason or _RUNNING) if is_running else problem
+
+
+def _check_cut_off_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a problem for each broker that is cut off from the quorum, but still listed as active.
+
+    It is critical, because the metadata is then stale and hides what the controller did to the broker's partitions.
+    """
+    for broker in snapshot.brokers:
+        health = broker_health(snapshot, broker)
+        if health.condition is NodeCondition.CUT_OFF:
+            yield Problem(
+                ProblemKind.BROKER_CUT_OFF,
+                ProblemSubject(broker=broker.id),
+                Severity.RED,
+                health.since,
+                next=SuggestedAction.CHECK_QUORUM_ACCESS,
+                reason=_NO_QUORUM_ACCESS,
+                may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
+                is_at_least=True,
+            )
 
 
 def check_silent_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:

@@ -15,6 +15,7 @@ from ktui.adapters.cluster.model import (
     Mode,
     QuorumReplica,
 )
+from ktui.adapters.cluster.problems._quorum_replicas import replacement_of
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
@@ -99,7 +100,7 @@ def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
     probes = snapshot.controllers
     down = unresponsive_controllers(probes)
     responding = sum(1 for probe in probes if probe.answers)
-    shortfall = quorum_majority(len(probes)) - responding if probes else 0
+    shortfall = quorum_majority(len(probes)) - sum(probe.can_vote for probe in probes) if probes else 0
     return Problem(
         ProblemKind.NO_CONTROLLER,
         ProblemSubject(controllers=tuple(probe.id for probe in down if probe.id is not None)),
@@ -156,13 +157,11 @@ def _missing_controller_problem(
 
 
 def _combined_node_keys(snapshot: ClusterSnapshot, controller: int | None) -> tuple[str, ...]:
-    """Return the key of the down broker with the same node ID, if any, so that a combined node is reported once."""
-    is_combined = controller is not None and snapshot.broker(controller) is not None
-    return (
-        down_broker_keys(snapshot.brokers, (controller,))[1:]
-        if is_combined and controller is not None
-        else ()
-    )
+    """Return the keys of the broker with the same node ID, if any, so that a combined node is reported once."""
+    if controller is None or snapshot.broker(controller) is None:
+        return ()
+    cut_off = problem_key(ProblemKind.BROKER_CUT_OFF, ProblemSubject(broker=controller))
+    return (*down_broker_keys(snapshot.brokers, (controller,))[1:], cut_off)
 
 
 def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
@@ -174,7 +173,8 @@ def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         1 for voter in quorum.voters if voter.id == quorum.leader_id or has_current_log(snapshot, voter)
     )
     majority = quorum_majority(len(quorum.voters))
-    running = len(quorum.voters) - sum(1 for voter in lagging if _failed_probe(snapshot, voter))
+    lost = (voter for voter in lagging if _failed_probe(snapshot, voter) or replacement_of(quorum, voter))
+    running = len(quorum.voters) - sum(1 for _ in lost)
     # A leader that has lost its majority commits nothing, but resigns only after a timeout.
     may_fail = running - majority if running < majority else max(0, caught_up - majority)
     effect = ProblemImpact(may_fail=may_fail)
@@ -182,11 +182,30 @@ def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         probe = _failed_probe(snapshot, voter)
         if probe is not None:
             yield _missing_controller_problem(snapshot, probe, effect)
+        elif (replacement := replacement_of(quorum, voter)) is not None:
+            yield _replaced_voter_problem(snapshot, voter, replacement, effect)
         else:
             about, causes = ProblemSubject(controller=voter.id), _combined_node_keys(snapshot, voter.id)
             yield Problem(
                 ProblemKind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
             )
+
+
+def _replaced_voter_problem(
+    snapshot: ClusterSnapshot, voter: QuorumReplica, replacement: QuorumReplica, effect: ProblemImpact
+) -> Problem:
+    """Return the problem for a voter whose node has returned with another disk, and is now only an observer."""
+    return Problem(
+        ProblemKind.CONTROLLER_MISSING,
+        ProblemSubject(
+            controller=voter.id, directory_id=voter.directory_id, new_directory_id=replacement.directory_id
+        ),
+        Severity.AMBER,
+        effect=effect,
+        next=SuggestedAction.REPLACE_VOTER,
+        reason=f"it no longer votes: its directory ID changed from {voter.directory_id} to {replacement.directory_id}",
+        may_follow_from=_combined_node_keys(snapshot, voter.id),
+    )
 
 
 def _failed_probe(snapshot: ClusterSnapshot, voter: QuorumReplica) -> ControllerProbe | None:

@@ -8,10 +8,26 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from enum import StrEnum
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, ControllerProbe, QuorumReplica
+from ktui.adapters.cluster.model import (
+    _CUT_OFF,
+    Broker,
+    BrokerState,
+    ClusterSnapshot,
+    ControllerProbe,
+    QuorumReplica,
+)
+from ktui.adapters.cluster.problems._quorum_replicas import (
+    MAX_FETCH_AGE_S,
+    is_fetching,
+    replacement_of,
+    replicas_of,
+)
 from ktui.adapters.cluster.problems.quorum_lag import MAX_VOTER_LAG_S, has_current_log
+
+_FETCH_INTERVAL_S: Final = 1.0
+"""The longest time between two metadata fetches of a healthy node."""
 
 
 class NodeCondition(StrEnum):
@@ -20,12 +36,16 @@ class NodeCondition(StrEnum):
     UP = "up"
     NOT_RESPONDING = "not-responding"
     """The cluster lists the broker as active, but it does not respond to ktui."""
+    CUT_OFF = "cut-off"
+    """The broker responds and its stale metadata lists it as active, but it does not reach the quorum."""
     FENCED = "fenced"
     SHUTTING_DOWN = "shutting-down"
     MISSING = "missing"
     LEADER = "leader"
     CAUGHT_UP = "caught-up"
     LAGGING = "lagging"
+    REPLACED = "replaced"
+    """The replica's node has returned with another disk, so this replica will never catch up."""
     RESPONDING = "responding"
     """The voter responds while the quorum has no leader."""
     DOWN = "down"
@@ -55,7 +75,15 @@ def broker_health(snapshot: ClusterSnapshot, broker: Broker) -> NodeHealth:
             return NodeHealth(NodeCondition.UNREACHABLE)
         if snapshot.is_unanswered or broker.silent_since is not None:
             return NodeHealth(NodeCondition.NOT_RESPONDING, broker.silent_since)
+        if (since := _cut_off_since(snapshot, broker.id)) is not None:
+            return NodeHealth(NodeCondition.CUT_OFF, since)
     return NodeHealth(NodeCondition(broker.state), broker.since)
+
+
+def _cut_off_since(snapshot: ClusterSnapshot, broker: int) -> float | None:
+    """Return when ktui found that a running broker does not reach the quorum, or None if it has not."""
+    faults = (fault for fault in snapshot.faults if fault.what == _CUT_OFF and fault.broker == broker)
+    return next((fault.since for fault in faults), None)
 
 
 def brokers_in(snapshot: ClusterSnapshot, condition: NodeCondition) -> frozenset[int]:
@@ -81,6 +109,8 @@ def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:
     is_lagging = replication.condition is NodeCondition.LAGGING
     if is_lagging and probe is not None and probe.answers is False and _reaches_any(snapshot.controllers):
         return probed_voter_health(snapshot, probe)
+    if replication.condition is NodeCondition.REPLACED:
+        return replication
     broker = snapshot.broker(voter.id)
     if broker is not None and broker.state is BrokerState.MISSING and not (probe and probe.answers):
         return NodeHealth(NodeCondition.DOWN, broker.since)
@@ -89,6 +119,8 @@ def voter_health(snapshot: ClusterSnapshot, voter: QuorumReplica) -> NodeHealth:
 
 def probed_voter_health(snapshot: ClusterSnapshot, probe: ControllerProbe) -> NodeHealth:
     """Return the state of a voter from a direct query. A silent combined node has one state for both roles."""
+    if probe.answers and probe.is_replaced:
+        return NodeHealth(NodeCondition.REPLACED)
     if probe.answers is not False:
         return NodeHealth(NodeCondition.RESPONDING if probe.answers else NodeCondition.UNREACHABLE)
     broker = None if probe.id is None else snapshot.broker(probe.id)
@@ -110,13 +142,25 @@ def has_running_controller(snapshot: ClusterSnapshot, broker: Broker) -> bool:
     return any(voter.id == broker.id and has_current_log(snapshot, voter) for voter in snapshot.quorum.voters)
 
 
+def _has_fetched_while_missing(snapshot: ClusterSnapshot, broker: Broker) -> bool:
+    """Return whether a missing broker still fetches the metadata log, which proves that its process runs."""
+    if snapshot.quorum is None or snapshot.is_unanswered or not is_fetching(snapshot.quorum, broker.id):
+        return False
+    age_s = replicas_of(snapshot.quorum, broker.id)[0].fetch_age_s or 0.0
+    # The last fetch of a broker that has just stopped is recent too.
+    return age_s <= _FETCH_INTERVAL_S and (
+        broker.since is None or snapshot.taken_at - broker.since > MAX_FETCH_AGE_S
+    )
+
+
 def observer_health(snapshot: ClusterSnapshot, observer: QuorumReplica) -> NodeHealth:
     """Return the state of an observer. The leader keeps listing a broker for minutes after it has died."""
-    if (broker := snapshot.broker(observer.id)) is not None:
+    replication, broker = _replication_health(snapshot, observer), snapshot.broker(observer.id)
+    if broker is not None and replication.condition is not NodeCondition.REPLACED:
         health = broker_health(snapshot, broker)
-        if health.condition in (NodeCondition.MISSING, NodeCondition.NOT_RESPONDING):
+        if health.condition in (NodeCondition.MISSING, NodeCondition.NOT_RESPONDING, NodeCondition.CUT_OFF):
             return health
-    return _replication_health(snapshot, observer)
+    return replication
 
 
 def without_down_controller(snapshot: ClusterSnapshot) -> ClusterSnapshot:
@@ -136,5 +180,7 @@ def _reaches_any(probes: Sequence[ControllerProbe]) -> bool:
 
 
 def _replication_health(snapshot: ClusterSnapshot, replica: QuorumReplica) -> NodeHealth:
+    if snapshot.quorum is not None and replacement_of(snapshot.quorum, replica) is not None:
+        return NodeHealth(NodeCondition.REPLACED)
     conditions = {True: NodeCondition.CAUGHT_UP, False: NodeCondition.LAGGING, None: NodeCondition.UNKNOWN}
     return NodeHealth(conditions[has_current_log(snapshot, replica)])

@@ -44,6 +44,13 @@ def check_unhealthy_partitions(
 
     Topics beyond `MAX_LISTED_TOPICS` share one problem.
     """
+    return (problem for problem, _ in _problems_with_deficits(snapshot, limits))
+
+
+def _problems_with_deficits(
+    snapshot: ClusterSnapshot, limits: ProblemLimits
+) -> Iterator[tuple[Problem, DeficitCounts]]:
+    """Yield the problems of `check_unhealthy_partitions`, each with the replica deficits that it reports."""
     is_unexplained = _unexplained_predicate(snapshot, limits)
     remaining = {
         deficit: count
@@ -65,9 +72,9 @@ def check_unhealthy_partitions(
             reported.update(deficits)
         if not is_ignored and rows < MAX_LISTED_TOPICS:
             rows += 1
-            yield problem
+            yield problem, deficits
     if rows == MAX_LISTED_TOPICS and (overflow := _subtract_counts(remaining, reported)):
-        yield _build_problem(ProblemSubject(place="*"), overflow, None, failed_dirs)
+        yield _build_problem(ProblemSubject(place="*"), overflow, None, failed_dirs), overflow
 
 
 def _topic_problem(

@@ -28,6 +28,7 @@ from ktui.adapters.polling.each_controller import (
 )
 from ktui.adapters.polling.poller import PollState
 from tests.adapters.polling.poll_states import NowhereLink, Told, state
+from tests.support.broker_faults import OLD_DISK, replaced_voter
 
 NOW = 1_000.0
 HERE = {node: Address("c", node) for node in (101, 102, 103)}
@@ -250,3 +251,20 @@ async def test_a_lost_majority_needs_evidence(
     poller.learn(None)
     await poller.poll()
     assert shared.has_majority is has_majority
+
+
+async def test_a_voter_with_a_new_disk_makes_no_majority_after_the_leader_is_gone(
+    controllers: Controllers,
+) -> None:
+    quorum = replaced_voter().quorum
+    assert quorum is not None
+    poll_state, events = state()
+    poller = EachControllerPoller(poll_state)
+    poller.learn(replace(answer(), quorum=quorum))
+    controllers.says[HERE[102]] = REFUSED
+    poller.learn(None)
+
+    await poller.poll()
+
+    assert [probe.can_vote for probe in told_last(events).values()] == [True, False, False]
+    assert (told_last(events)[103].directory_id, poll_state.has_majority) == (OLD_DISK, False)

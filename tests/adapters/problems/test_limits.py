@@ -49,14 +49,14 @@ def test_what_is_ignored_is_not_counted_among_many_either(kind: str, in_sync: tu
     names = [f"{prefix}-{number:03}" for prefix in ("audit", "test") for number in range(60)]
     seen = kraft([topic(name, [partition(0, replicas, isr=in_sync)]) for name in names])
     watch = ProblemDetector()
-    assert len(watch.check(seen, now=NOW).problems) == 51
+    assert sum(problem.kind == kind for problem in watch.check(seen, now=NOW).problems) == 51
     watch = ProblemDetector()
     watch.limits = ProblemLimits(ignore=(f"{kind}:test-*",))
     *_, last = (problem for problem in watch.check(seen, now=NOW).problems if problem.about.place == "*")
     assert (last.effect.count or last.effect.partitions) == 10
     watch = ProblemDetector()
     watch.limits = ProblemLimits(ignore=(f"{kind}:*-0[1-5]?",))
-    assert len(watch.check(seen, now=NOW).problems) == 20
+    assert sum(problem.kind == kind for problem in watch.check(seen, now=NOW).problems) == 20
 
 
 async def test_a_cluster_obeys_those_of_its_profile() -> None:

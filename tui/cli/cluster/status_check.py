@@ -150,6 +150,7 @@ def _fails_health_check(problem: Problem) -> bool:
         ProblemKind.CLUSTER_UNREACHABLE,
         ProblemKind.NO_CONTROLLER,
         ProblemKind.BROKER_MISSING,
+        ProblemKind.BROKER_CUT_OFF,
         ProblemKind.CONNECTOR_FAILED,
         ProblemKind.TASK_FAILED,
     )

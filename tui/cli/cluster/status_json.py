@@ -181,6 +181,7 @@ def _migration_fields(snapshot: ClusterSnapshot) -> Json:
 def _quorum_replica_document(replica: QuorumReplica) -> Json:
     return {
         "id": replica.id,
+        "directory_id": replica.directory_id,
         "log_end_offset": replica.log_end_offset,
         "lag_records": replica.lag_records,
         "caught_up_age_s": replica.caught_up_age_s,

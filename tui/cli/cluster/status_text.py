@@ -114,7 +114,9 @@ def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
         yield "Brokers     unknown"
         return
     up = sum(1 for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    up -= len(brokers_in(snapshot, NodeCondition.NOT_RESPONDING))
+    up -= len(
+        brokers_in(snapshot, NodeCondition.NOT_RESPONDING) | brokers_in(snapshot, NodeCondition.CUT_OFF)
+    )
     if snapshot.authentication_fault is not None:
         yield "Brokers     unknown, because ktui cannot authenticate"
     elif snapshot.is_unanswered and not snapshot.brokers:

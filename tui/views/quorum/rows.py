@@ -16,6 +16,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
+    NodeHealth,
     broker_health,
     observer_health,
     probed_voter_health,
@@ -25,6 +26,7 @@ from ktui.adapters.problems.model import Problem
 from ktui.tui.problems.descriptions import (
     SEVERITY_SIGN,
     SEVERITY_TONE,
+    _manual_steps,
     describe_effect,
     next_step,
     problem_title,
@@ -53,8 +55,10 @@ COLUMNS: Final = (
     ColumnSpec("age", "LAST SEEN", 10, Align.RIGHT, unit="s ago"),
     ColumnSpec("endpoint", "ADDRESS", 22, min_width=15, rank=1),
     ColumnSpec("reason", "NOTE", 30, min_width=20, grow=True, rank=2),
+    ColumnSpec("directory", "DIRECTORY ID", 22, rank=3),
 )
 _SILENT: Final = (NodeCondition.DOWN, NodeCondition.NOT_RESPONDING)
+_REPLACED_VOTER: Final = "has a new disk; does not vote"
 MISSING_SYMBOL: Final = BROKER_STATE_SYMBOLS[BrokerState.MISSING]
 _SERVER_SYMBOLS: Final = {
     True: (BROKER_STATE_SYMBOLS[BrokerState.UP], Tone.GOOD),
@@ -91,7 +95,7 @@ def rows(
             snapshot, replica, role, quorum, addresses.get(replica.id) if role == "observer" else None
         )
         for role, replicas in (("voter", quorum.voters), ("observer", quorum.observers))
-        for replica in sorted(replicas, key=lambda member: member.id)
+        for replica in sorted(replicas, key=lambda member: (member.id, member.directory_id or ""))
     ]
 
 
@@ -133,7 +137,9 @@ def _unresponsive_voter_row(
 def _responding_voter_row(controller: ControllerProbe) -> Row:
     """Return the row for a controller that responded directly, with the leader and epoch that it reports."""
     epoch = "" if controller.epoch is None else f"epoch {controller.epoch}"
-    if controller.reason is not None:
+    if controller.is_replaced:
+        state, note = node_label(NodeHealth(NodeCondition.REPLACED)), _REPLACED_VOTER
+    elif controller.reason is not None:
         state, note = TextRun("responding", Tone.GOOD), safe(controller.reason)
     elif controller.leader_id is None:
         state, note = TextRun("no leader", Tone.WARN), f"electing, {epoch}"
@@ -158,8 +164,15 @@ def _voter_row(
         last_seen,
         TextRun(safe(controller.address or UNKNOWN), Tone.MUTED),
         note,
+        TextRun(controller.directory_id or "", Tone.MUTED),
     )
-    return Row(controller.address if controller.id is None else controller.id, cells, sign=symbol)
+    key = controller.address if controller.id is None else _row_key(controller.id, controller.directory_id)
+    return Row(key, cells, sign=symbol)
+
+
+def _row_key(node: int, directory_id: str | None) -> int | tuple[int, str]:
+    """Return the key of a replica's row. A node with a new disk has two rows."""
+    return node if directory_id is None else (node, directory_id)
 
 
 def _leaderless_observer_rows(snapshot: ClusterSnapshot) -> Iterator[Row]:
@@ -180,6 +193,7 @@ def _leaderless_observer_rows(snapshot: ClusterSnapshot) -> Iterator[Row]:
                 TextRun("now", Tone.MUTED, value=0) if health.is_up else unknown,
                 TextRun(safe(address), Tone.MUTED),
                 TextRun(""),
+                TextRun(""),
             )
             yield Row(broker.id, cells)
 
@@ -194,7 +208,11 @@ def _replica_row(
     is_leader = replica.id == quorum.leader_id
     caught_up = has_current_log(snapshot, replica)
     health = (voter_health if role == "voter" else observer_health)(snapshot, replica)
-    seconds = replica.caught_up_age_s
+    seconds, note = replica.caught_up_age_s, ""
+    if health.condition is NodeCondition.REPLACED:
+        note = _REPLACED_VOTER if role == "voter" else "its previous disk"
+    # A broker's address belongs to its current disk only.
+    address = replica.endpoint or (None if note else address)
     cells = (
         TextRun(str(replica.id)),
         TextRun(role, Tone.MUTED),
@@ -202,10 +220,11 @@ def _replica_row(
         TextRun(number(replica.log_end_offset)),
         TextRun(number(replica.lag_records), Tone.NORMAL if caught_up is False else Tone.MUTED),
         TextRun(UNKNOWN if seconds is None else _format_caught_up_age(seconds), Tone.MUTED, value=seconds),
-        TextRun(safe(replica.endpoint or address or UNKNOWN), Tone.MUTED),
-        TextRun(""),
+        TextRun(safe(address or UNKNOWN), Tone.MUTED),
+        TextRun(note, Tone.MUTED),
+        TextRun(replica.directory_id or "", Tone.MUTED),
     )
-    return Row(replica.id, cells, sign=CONTROLLER_SYMBOL if is_leader else "")
+    return Row(_row_key(replica.id, replica.directory_id), cells, sign=CONTROLLER_SYMBOL if is_leader else "")
 
 
 def _format_caught_up_age(seconds: float) -> str:
@@ -266,6 +285,8 @@ def _controller_problem_lines(snapshot: ClusterSnapshot, now: float) -> Iterator
             f": {describe_effect(problem.effect)}.",
             TextRun(advice),
         )
+        for position, command in enumerate(_manual_steps(problem), 1):
+            yield line(f"  {position}. {command}")
 
 
 def _controller_summary_lines(snapshot: ClusterSnapshot, times: TimeFormatter) -> Iterator[Line]:

@@ -60,6 +60,18 @@ async def test_stays_with_the_one_that_answers() -> None:
         assert sum(stub.connections for stub in stubs) == 1
 
 
+async def test_an_avoided_broker_is_used_only_if_no_other_connects() -> None:
+    stubs = brokers(2)
+    async with running(*stubs), pool_of(stubs[0].address) as pool:
+        link = pool.bootstrap_link(Lane.READ, timeout_s=5)
+        assert await ask(link) == 0
+        learn(pool, stubs)
+        pool.choice.avoid(frozenset({stubs[0].address}))
+        assert await ask(link) == 1
+        await stubs[1].stop()
+        assert await ask(link) == 0
+
+
 async def test_a_dead_one_is_replaced_without_an_error() -> None:
     stubs = brokers(3)
     async with running(*stubs), pool_of(stubs[0].address) as pool:

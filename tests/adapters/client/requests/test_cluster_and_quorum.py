@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 from typing import Any
+from uuid import UUID
 
 import pytest
 
@@ -164,3 +165,18 @@ async def test_the_right_that_is_missing_is_named() -> None:
         await describe_quorum(scripted(55, 1, {"error_code": 7}))
     with pytest.raises(ProtocolError):
         await describe_quorum(scripted(55, 1, {}))
+
+
+async def test_quorum_replicas_have_their_directory_id_and_last_fetch() -> None:
+    answer = quorum_answer(2)
+    (observer,) = answer["topics"][0]["partitions"][0]["observers"]
+    observer["replica_directory_id"] = UUID(int=255)
+
+    quorum = (await describe_quorum(scripted(55, 2, answer))).quorum
+
+    assert [(each.directory_id, each.fetch_age_s) for each in (*quorum.voters, *quorum.observers)] == [
+        (None, 0),
+        (None, 0.1),
+        (None, None),
+        ("AAAAAAAAAAAAAAAAAAAA_w", 0.1),
+    ]

@@ -79,7 +79,9 @@ def test_a_missing_broker_that_stops_nobody_is_amber():
 
 
 def test_what_no_broker_explains_is_told_by_topic():
-    seen = snapshot(topic("orders", 3, isr=(1,)), topic("late", isr=(1, 2), min_isr=1), only_copy_on(2))
+    seen = snapshot(
+        topic("orders", 3, isr=(1, 3), min_isr=3), topic("late", isr=(1, 2), min_isr=1), only_copy_on(2)
+    )
     problems = [
         (problem.kind, problem.about.topic, problem.severity) for problem in look(seen).counted_problems
     ]
@@ -92,16 +94,17 @@ def test_what_no_broker_explains_is_told_by_topic():
 
 def test_many_topics_have_one_row_together():
     seen = snapshot(*(topic(f"topic-{number:03}", 2, isr=(1, 2), min_isr=1) for number in range(70)))
-    problems = look(seen).problems
-    assert len(problems) == 51
+    cause, *problems = look(seen).problems
+    assert (cause.key, len(problems)) == ("broker-catching-up:3", 51)
     assert sum(problem.effect.lack_a_copy for problem in problems) == 140
 
 
 def test_of_many_topics_the_worst_are_named():
     late = (topic(f"topic-{number:03}", isr=(1, 2), min_isr=1) for number in range(70))
     seen = look(snapshot(*late, topic("worse", isr=(1,)), only_copy_on(2, "worst")))
-    assert [problem.key for problem in seen.counted_problems][:2] == [
+    assert [problem.key for problem in seen.problems][:3] == [
         "partitions-offline:worst",
+        "broker-catching-up:3",
         "under-min-isr:worse",
     ]
     assert seen.by_key["under-replicated:*"].effect.lack_a_copy == 22

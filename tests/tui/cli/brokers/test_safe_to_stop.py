@@ -155,6 +155,7 @@ async def test_the_document(cluster: Cluster, capsys: pytest.CaptureFixture[str]
                         "total": 2,
                         "partitions": ["orders-0", "orders-1"],
                         "waits_for": [3],
+                        "replaced_voters": [],
                         "ready_in_s": None,
                         "not_known": None,
                         "detail": None,

@@ -9,6 +9,7 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -58,8 +59,8 @@ def test_nothing_is_called_well_that_is_not_known() -> None:
 
 
 def test_many_problems_are_counted_where_they_are_not_shown() -> None:
-    alone = [partition(0, (1, 2, 3), (1, 2))]
-    lines = lines_of(kraft([topic(f"t{number:02}", alone) for number in range(30)]), limit=20)
+    offline = [partition(0, (1, 2, 3), (1, 2), leader=-1)]
+    lines = lines_of(kraft([topic(f"t{number:02}", offline) for number in range(30)]), limit=20)
     assert lines[0] == "30 problems, worst first"
     assert lines[-2] == "  and 10 more (use --all to list them)"
 
@@ -75,6 +76,7 @@ async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
 
     poll = SimpleNamespace(kind=SimpleNamespace(find_refusing_brokers=refusing))
     fake: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault, newest=small)
+    fake._with_cut_off_brokers = AsyncMock(side_effect=lambda snapshot: snapshot)
     seen = await OpenCluster.with_reachability(
         fake, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
     )

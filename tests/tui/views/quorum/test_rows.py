@@ -16,6 +16,7 @@ from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.quorum import rows as quorum
 from ktui.widgets.text.cells import TextRun, Tone, plain
+from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, replaced_voter, replica
 from tests.tui.builders import NOW, kraft, small, without_broker_2, zookeeper
 from tests.tui.builders import quorum as made
 from tests.tui.states import no_quorum
@@ -50,7 +51,7 @@ def test_voters_then_observers_with_their_lag() -> None:
     assert [row.key for row in rows] == [101, 102, 103, 1, 2, 3]
     assert [row.sign for row in rows[:2]] == ["◆", ""]
     assert [plain(cell) for cell in rows[1].cells] == [
-        "102", "voter", "lagging", "4,600", "400", "1m ago", "10.0.1.102:9093", "",
+        "102", "voter", "lagging", "4,600", "400", "1m ago", "10.0.1.102:9093", "", "",
     ]  # fmt: skip
 
 
@@ -101,7 +102,7 @@ def test_no_controller_and_why() -> None:
 
 def test_without_a_leader_each_controller_stands_there_by_its_own_word() -> None:
     rows = quorum.rows(no_quorum().snapshot, UTC, NOW)
-    assert [[plain(cell) for cell in row.cells] for row in rows[:4]] == [
+    assert [[plain(cell) for cell in row.cells[:-1]] for row in rows[:4]] == [
         ["101", "voter", "down for 12s", "5,000", "?", "13:59:48Z", "10.0.1.101:9093", "connection refused"],
         ["102", "voter", "down for 36s", "4,981", "?", "13:59:24Z", "10.0.1.102:9093", "connection refused"],
         ["103", "voter", "no leader", "5,000", "?", "now", "10.0.1.103:9093", "electing, epoch 9"],
@@ -166,3 +167,19 @@ def test_brokers_that_do_not_answer_are_not_said_to_wait() -> None:
         ("not responding", "?"),
         ("missing", "?"),
     }
+
+
+def test_the_two_disks_of_one_node_have_their_own_rows() -> None:
+    rows = {row.key: [plain(cell) for cell in row.cells] for row in quorum.rows(replaced_voter())}
+
+    assert (rows[103, OLD_DISK][1:3], rows[103, OLD_DISK][-1]) == (["voter", "replaced"], OLD_DISK)
+    assert (rows[103, NEW_DISK][1:3], rows[103, NEW_DISK][-1]) == (["observer", "caught up"], NEW_DISK)
+    assert any(OLD_DISK in text for text in texts(quorum.summary_lines(replaced_voter(), UTC, NOW)))
+
+
+def test_the_previous_disk_of_a_broker_does_not_get_its_current_address() -> None:
+    snapshot = cluster(replicas=[replica(3, OLD_DISK, age_s=20), replica(3, NEW_DISK)])
+
+    addresses = {row.key: plain(row.cells[6]) for row in quorum.rows(snapshot)}
+
+    assert (addresses[3, OLD_DISK], addresses[3, NEW_DISK]) == ("?", "10.0.0.13:9092")

@@ -1,0 +1,47 @@
+"""Tells the quorum replicas of one node apart.
+
+Kafka identifies a replica by its node ID and its directory ID. A node that returns with an empty disk is therefore
+a new replica. The leader keeps listing the old one: an observer for five minutes, and a voter until it is removed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from math import inf
+from typing import Final
+
+from ktui.adapters.cluster.model import Quorum, QuorumReplica
+
+MAX_FETCH_AGE_S: Final = 5.0
+"""The time within which a running node fetches the metadata log. It normally does so twice per second."""
+_MIN_RESTART_S: Final = 2.0
+"""Two replicas whose last fetches are closer than this are two processes with the same node ID."""
+
+
+def replicas_of(quorum: Quorum, node: int) -> list[QuorumReplica]:
+    """Return the voter and the observers that have this node ID, the one that fetched last first."""
+    return sorted((each for each in (*quorum.voters, *quorum.observers) if each.id == node), key=_fetch_age_s)
+
+
+def replacement_of(quorum: Quorum, replica: QuorumReplica) -> QuorumReplica | None:
+    """Return the replica on the node's new disk, or None if this replica's disk has not been replaced."""
+    newest = next(iter(replicas_of(quorum, replica.id)), replica)
+    is_other_disk = None not in (replica.directory_id, newest.directory_id) and newest is not replica
+    return newest if is_other_disk and _fetch_age_s(newest) + _MIN_RESTART_S < _fetch_age_s(replica) else None
+
+
+def replaced_voters(quorum: Quorum) -> Iterator[QuorumReplica]:
+    """Yield the voters whose node has returned with another disk. They can never vote again."""
+    return (voter for voter in quorum.voters if replacement_of(quorum, voter) is not None)
+
+
+def is_fetching(quorum: Quorum, node: int) -> bool | None:
+    """Return whether a node fetches the metadata log from the leader, or None if the leader reports no times."""
+    newest = next(iter(replicas_of(quorum, node)), None)
+    if newest is None or newest.fetch_age_s is None:
+        return False if newest is None or newest.log_end_offset is None else None
+    return newest.fetch_age_s <= MAX_FETCH_AGE_S
+
+
+def _fetch_age_s(replica: QuorumReplica) -> float:
+    return inf if replica.fetch_age_s is None else replica.fetch_age_s

@@ -1,0 +1,202 @@
+"""Detects KRaft brokers that have returned with an empty disk, by their new directory ID.
+
+The broker looks healthy afterwards, so the problem describes the event and not a current state.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from math import inf
+from typing import Final, NamedTuple
+
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import Broker, ClusterSnapshot, Quorum
+from ktui.adapters.cluster.partitions import Column, column, partition_at
+from ktui.adapters.cluster.problems._quorum_replicas import replacement_of, replicas_of
+from ktui.adapters.cluster.problems.brokers import down_broker_keys
+from ktui.adapters.cluster.problems.notes import single_replica_topics
+from ktui.adapters.cluster.problems.replica_deficits import count_deficits
+from ktui.adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
+from ktui.adapters.cluster.replica_sets import intern_replicas
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.formats import and_more
+from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
+
+_ELECTION_WITHIN_S: Final = 120.0
+"""An unclean election of the broker is part of its return if it happens within this time."""
+
+
+class _Disk(NamedTuple):
+    """A broker's directory ID, and the address that the broker had while it used that directory."""
+
+    directory_id: str
+    address: str | None = None
+
+
+@dataclass(slots=True)
+class _Replacement:
+    old: _Disk
+    new_directory_id: str
+    seen_at: float
+    is_dated: bool
+    """Whether ktui saw the old disk in use, so that `seen_at` is when the broker returned."""
+    lost_partitions: int
+    lost_topics: list[str]
+    """The topics that had their only replica of some partition on the old disk."""
+
+
+class ReplacedDisks:
+    """A record of each broker's directory ID, and of its recent changes."""
+
+    def __init__(self) -> None:
+        self.changes_at = inf
+        """The time when the next replacement expires, in seconds since the epoch."""
+        self._cluster_id: str | None = None
+        self._quorum: Quorum | None = None
+        self._disks: dict[int, _Disk] = {}
+        self._replacements: dict[int, _Replacement] = {}
+
+    def follow(self, snapshot: ClusterSnapshot, now: float) -> None:
+        """Compare the brokers' directory IDs with those seen before."""
+        if snapshot.cluster_id != self._cluster_id:
+            self._cluster_id, self._disks, self._replacements = snapshot.cluster_id, {}, {}
+        quorum = snapshot.quorum
+        if quorum is None or quorum is self._quorum or not (snapshot.is_loaded and snapshot.brokers_loaded):
+            return
+        self._quorum, before, self._disks = quorum, self._disks, {}
+        for broker in snapshot.brokers:
+            known = before.get(broker.id)
+            if (disk := _current_disk(quorum, broker, known)) is None:
+                continue
+            self._disks[broker.id] = disk
+            old = known or _listed_old_disk(quorum, broker.id)
+            if old is not None and old.directory_id != disk.directory_id:
+                replacement = _Replacement(
+                    old, disk.directory_id, now, known is not None, *_count_losses(snapshot, broker.id)
+                )
+                # A voter's new disk is a problem of its own, which lasts until the voter is replaced.
+                is_voter = any(voter.directory_id == old.directory_id for voter in quorum.voters)
+                if replacement.lost_partitions or (broker.id in snapshot.shares and not is_voter):
+                    self._replacements[broker.id] = replacement
+
+    def add_to(
+        self, found: list[Problem], snapshot: ClusterSnapshot, now: float, keep_s: float
+    ) -> list[Problem]:
+        """Return the problems with one added for each replaced disk, as the cause of its consequences.
+
+        Data loss is listed for `keep_s`, like an unclean election. Any replacement lasts while it is refilled.
+        """
+        self.changes_at = inf
+        for broker_id, replacement in list(self._replacements.items()):
+            ends_at = replacement.seen_at + (
+                keep_s if replacement.lost_partitions else UNATTENDED_RETENTION_S
+            )
+            broker = snapshot.broker(broker_id)
+            is_refilling = any(broker_id in deficit.out for deficit in count_deficits(snapshot.topics))
+            if broker is None or (now >= ends_at and not is_refilling):
+                del self._replacements[broker_id]
+                continue
+            self.changes_at = min(self.changes_at, ends_at if ends_at > now else inf)
+            found = list(_with_replacement(found, snapshot, broker, replacement))
+        return found
+
+
+def _address(broker: Broker) -> str | None:
+    return None if broker.host is None or broker.port is None else str(Address(broker.host, broker.port))
+
+
+def _current_disk(quorum: Quorum, broker: Broker, known: _Disk | None) -> _Disk | None:
+    """Return the disk that a broker fetched with last, or the known one if the quorum does not tell."""
+    replicas = replicas_of(quorum, broker.id)
+    if not replicas or replicas[0].directory_id is None or replicas[0].fetch_age_s is None:
+        return known
+    if any(replacement_of(quorum, other) is None for other in replicas[1:]):
+        return known
+    is_same = known is not None and known.directory_id == replicas[0].directory_id
+    # The broker list can show the new address before the quorum shows the new disk.
+    return (
+        known
+        if is_same and replicas[0].fetch_age_s > 1
+        else _Disk(replicas[0].directory_id, _address(broker))
+    )
+
+
+def _listed_old_disk(quorum: Quorum, broker: int) -> _Disk | None:
+    """Return a broker's previous disk, if the leader still lists it and it was in use recently."""
+    for replica in replicas_of(quorum, broker)[1:]:
+        if replica.directory_id is not None and (replica.fetch_age_s or inf) < UNATTENDED_RETENTION_S:
+            return _Disk(replica.directory_id)
+    return None
+
+
+def _count_losses(snapshot: ClusterSnapshot, broker: int) -> tuple[int, list[str]]:
+    """Count the partitions whose only in-sync replica is on this broker, and name the single-replica topics."""
+    alone = intern_replicas((broker,))
+    counts = {
+        name: column(topic.table, Column.REPLICAS).tolist().count(alone)
+        for chunk in snapshot.topics.chunks
+        for name in single_replica_topics(chunk)
+        if (topic := snapshot.topics.get(name)) is not None
+    }
+    last_in_sync = sum(
+        count
+        for deficit, count in count_deficits(snapshot.topics).items()
+        if deficit.which is PartitionClass.OFFLINE
+        and len(deficit.out) > 1
+        and deficit.last_in_sync == (broker,)
+    )
+    return sum(counts.values()) + last_in_sync, [name for name, count in counts.items() if count]
+
+
+def _with_replacement(
+    found: list[Problem], snapshot: ClusterSnapshot, broker: Broker, replacement: _Replacement
+) -> Iterator[Problem]:
+    """Yield the problem of a replaced disk, and the other problems, linked to it if they are its consequences."""
+    problem = Problem(
+        ProblemKind.BROKER_DISK_REPLACED,
+        ProblemSubject(
+            broker=broker.id,
+            directory_id=replacement.old.directory_id,
+            new_directory_id=replacement.new_directory_id,
+        ),
+        Severity.RED if replacement.lost_partitions else Severity.AMBER,
+        replacement.seen_at,
+        ProblemImpact(may_have_lost=replacement.lost_partitions),
+        reason=_reason(broker, replacement),
+        may_follow_from=down_broker_keys(snapshot.brokers, (broker.id,)),
+        is_at_least=not replacement.is_dated,
+    )
+    yield problem
+    for other in found:
+        is_refill = other.kind is ProblemKind.BROKER_CATCHING_UP and other.about.broker == broker.id
+        if (is_refill and other.severity is Severity.AMBER) or _is_election_on_return(
+            other, snapshot, problem
+        ):
+            yield replace(other, may_follow_from=(*other.may_follow_from, problem.key))
+        else:
+            yield other
+
+
+def _is_election_on_return(other: Problem, snapshot: ClusterSnapshot, disk: Problem) -> bool:
+    """Return whether a problem is the unclean election of the emptied broker, which reports the same loss."""
+    if other.kind is not ProblemKind.UNCLEAN_ELECTION or not disk.effect.may_have_lost:
+        return False
+    topic = snapshot.topics.get(other.about.topic or "")
+    if topic is None or abs((other.since or 0.0) - (disk.since or 0.0)) > _ELECTION_WITHIN_S:
+        return False
+    return all(
+        index < topic.partition_count and partition_at(topic.table, index).leader == disk.about.broker
+        for index in other.about.partitions
+    )
+
+
+def _reason(broker: Broker, replacement: _Replacement) -> str:
+    """Name the topics that had no other replica, the new address if there is one, and both directory IDs."""
+    old, topics, parts = replacement.old, replacement.lost_topics, []
+    if topics:
+        parts.append(f"it had the only replica of {topics[0]}{and_more(len(topics) - 1)}")
+    if old.address is not None and (address := _address(broker)) not in (None, old.address):
+        parts.append(f"its address changed from {old.address} to {address}")
+    parts.append(f"its directory ID changed from {old.directory_id} to {replacement.new_directory_id}")
+    return "; ".join(parts)

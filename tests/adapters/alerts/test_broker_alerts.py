@@ -1,0 +1,76 @@
+"""The alerts that a broker's fault raises over time, from snapshots through the detector to the tracker."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from ktui.adapters.alerts.causes import is_confirmed_recovered, problem_sightings
+from ktui.adapters.alerts.tracker import AlertTracker
+from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
+from tests.support.broker_faults import cluster, with_isr
+from tests.tui.builders import NOW
+
+HEALTHY = cluster(with_isr("a"), with_isr("b"))
+LAGGING = cluster(with_isr("a", (1, 2)), with_isr("b", (1, 2)))
+ONE_LAGGING = cluster(with_isr("a", (1, 2)), with_isr("b"))
+REJECTING = cluster(with_isr("a", (1, 2), min_isr=3), with_isr("b", (1, 2), min_isr=3))
+DOWN = cluster(with_isr("a", (1, 2)), with_isr("b", (1, 2)), states={3: BrokerState.MISSING})
+
+
+def alerts(seconds: int, snapshot_at: Callable[[int], ClusterSnapshot]) -> list[tuple[int, str]]:
+    """Return the second and a description of each alert that fires or resolves."""
+    detector, tracker, changes = ProblemDetector(), AlertTracker("prod"), []
+    for second in range(seconds):
+        snapshot = snapshot_at(second)
+        state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second))
+        is_recovered = partial(is_confirmed_recovered, picture=state, watched_s=3_600)
+        changed = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
+        changes += [
+            (second, f"{'resolved' if each.ends_at else each.severity} {each.key}") for each in changed
+        ]
+    return changes
+
+
+def test_a_long_catch_up_is_one_alert_until_its_last_topic_is_in_sync() -> None:
+    changes = alerts(1_000, lambda at: LAGGING if at < 400 else ONE_LAGGING if at < 900 else HEALTHY)
+
+    assert changes == [(300, "amber broker-catching-up:3"), (960, "resolved broker-catching-up:3")]
+
+
+def test_rejected_writes_alert_after_thirty_seconds_however_long_the_warning_was_pending() -> None:
+    assert alerts(60, lambda at: REJECTING) == [(30, "red broker-catching-up:3")]
+    assert alerts(200, lambda at: LAGGING if at < 100 else REJECTING) == [(130, "red broker-catching-up:3")]
+    assert alerts(200, lambda at: REJECTING if 100 <= at < 120 else LAGGING) == []
+
+
+def test_writes_that_are_rejected_on_and_off_add_up() -> None:
+    ((second, alert),) = alerts(100, lambda at: REJECTING if at % 30 < 20 else LAGGING)
+
+    assert (alert, 40 <= second <= 42) == ("red broker-catching-up:3", True)
+
+
+def test_a_critical_catch_up_is_downgraded_when_writes_succeed_again() -> None:
+    changes = alerts(200, lambda at: REJECTING if at < 50 else LAGGING)
+
+    assert changes[1:] == [(110, "resolved broker-catching-up:3"), (110, "amber broker-catching-up:3")]
+
+
+def test_an_ordinary_restart_raises_no_alert() -> None:
+    assert alerts(600, lambda at: DOWN if 10 <= at < 60 else LAGGING if 60 <= at < 300 else HEALTHY) == []
+
+
+def test_short_drops_that_are_minutes_apart_are_one_alert() -> None:
+    changes = alerts(1_500, lambda at: DOWN if at < 1_000 and 10 <= at % 120 < 20 else HEALTHY)
+
+    assert changes == [(430, "amber broker-flapping:3"), (1_330, "resolved broker-flapping:3")]
+
+
+def test_a_cut_off_broker_is_one_alert_whichever_broker_supplies_the_metadata() -> None:
+    faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
+    stale = cluster(with_isr("a"), faults=faults)
+    fresh = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.FENCED}, faults=faults)
+
+    assert alerts(300, lambda at: stale if at < 100 else fresh) == [(60, "red broker-cut-off:3")]

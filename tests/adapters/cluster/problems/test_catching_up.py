@@ -1,0 +1,98 @@
+"""A running broker whose replicas are out of sync."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.tracker import ProblemsSnapshot
+from tests.support.broker_faults import cluster, counted, with_isr
+from tests.tui.builders import NOW, broker, partition, topic
+
+LAGGING = [with_isr(f"app-{number}", (2, 3)) for number in range(5)]
+
+
+def check(snapshot: ClusterSnapshot, *ignore: str) -> ProblemsSnapshot:
+    detector = ProblemDetector()
+    detector.limits = ProblemLimits(ignore=ignore)
+    return detector.check(snapshot, now=NOW)
+
+
+def test_lagging_topics_are_one_problem_of_their_broker() -> None:
+    problems = check(cluster(*LAGGING, topic("healthy", 35)))
+
+    assert counted(problems) == ["amber broker-catching-up:1"]
+    cause = problems.by_key["broker-catching-up:1"]
+    assert (cause.effect.count, cause.effect.one_from_refusing) == (5, 5)
+    assert "5 of 40 replicas" in (cause.reason or "")
+    assert problems.by_key["under-replicated:app-3"].explained_by == cause.key
+
+
+def test_a_topic_that_rejects_writes_makes_only_its_own_broker_critical() -> None:
+    others = [with_isr(name, (1, 2)) for name in ("a", "b")]
+    problems = check(cluster(*LAGGING, *others, with_isr("strict", (1, 2), min_isr=3)))
+
+    assert counted(problems) == ["red broker-catching-up:3", "amber broker-catching-up:1"]
+    assert problems.by_key["broker-catching-up:3"].effect.topic == "strict"
+
+
+def test_topics_without_a_row_of_their_own_are_explained_too() -> None:
+    problems = check(cluster(*(with_isr(f"app-{number}", (2, 3)) for number in range(80))))
+
+    assert counted(problems) == ["amber broker-catching-up:1"]
+    assert problems.by_key["broker-catching-up:1"].effect.partitions == 80
+
+
+def test_a_single_topic_stays_the_problem_and_names_the_broker() -> None:
+    (problem,) = check(cluster(LAGGING[0])).counted_problems
+
+    assert problem.key == "under-replicated:app-0"
+    assert "broker 1" in (problem.reason or "")
+
+
+@pytest.mark.parametrize(
+    ("lasted_s", "expected"), [(5, "under-replicated:app-0"), (60, "broker-catching-up:1")]
+)
+def test_a_long_catch_up_stays_one_problem_until_its_last_topic(lasted_s: int, expected: str) -> None:
+    detector = ProblemDetector()
+    detector.check(cluster(*LAGGING), now=NOW)
+
+    assert counted(detector.check(cluster(LAGGING[0]), now=NOW + lasted_s)) == [f"amber {expected}"]
+    assert counted(detector.check(cluster(with_isr("app-0")), now=NOW + 100)) == []
+    assert counted(detector.check(cluster(LAGGING[0]), now=NOW + 101)) == ["amber under-replicated:app-0"]
+
+
+def test_followers_are_not_blamed_for_a_leader_that_lost_them_all() -> None:
+    problems = check(cluster(with_isr("a", (1,)), with_isr("b", (1,)), topic("healthy", 6)))
+
+    assert counted(problems) == ["red under-min-isr:a", "red under-min-isr:b"]
+    assert "leader, broker 1" in (problems.by_key["under-min-isr:a"].reason or "")
+
+
+def test_a_reassignment_is_not_a_catch_up() -> None:
+    moving = [topic(name, [partition(0, (1, 2, 3), (1, 2))], moving=(0,)) for name in ("a", "b")]
+
+    assert counted(check(cluster(*moving))) == []
+
+
+def test_a_silent_broker_does_not_hide_topics_that_reject_writes() -> None:
+    brokers = (replace(broker(1), silent_since=NOW - 9), broker(2), broker(3))
+    rejecting = [with_isr(name, (2, 3), min_isr=3) for name in ("a", "b")]
+
+    assert counted(check(cluster(*rejecting, brokers=brokers)))[:2] == [
+        "red under-min-isr:a",
+        "red under-min-isr:b",
+    ]
+
+
+@pytest.mark.parametrize("pattern", ["under-replicated", "under-replicated:app-*"])
+def test_ignored_topics_raise_no_broker_problem(pattern: str) -> None:
+    assert counted(check(cluster(*LAGGING), pattern)) == []
+
+
+def test_ignoring_the_kind_reports_each_topic_again() -> None:
+    assert len(counted(check(cluster(*LAGGING), "broker-catching-up"))) == 5

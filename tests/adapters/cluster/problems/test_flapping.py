@@ -1,0 +1,63 @@
+"""A broker that keeps dropping out of the cluster."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
+from ktui.adapters.live.problem_detector import ProblemDetector
+from tests.support.broker_faults import cluster, counted, with_isr
+from tests.tui.builders import NOW
+
+HEALTHY = cluster(with_isr("orders"))
+DOWN = cluster(with_isr("orders", (1, 3)), states={2: BrokerState.MISSING})
+FENCED = cluster(with_isr("orders", (1, 3)), states={2: BrokerState.FENCED})
+STOPPING = cluster(with_isr("orders"), states={2: BrokerState.SHUTTING_DOWN})
+UNANSWERED = cluster(
+    with_isr("orders"),
+    states=dict.fromkeys((1, 2, 3), BrokerState.MISSING),
+    faults=(ReadFailure(*NO_BROKER, "timed out", NOW, blocks=True),),
+)
+
+
+def after_cycles(count: int, *states: ClusterSnapshot, period_s: float = 90) -> ProblemDetector:
+    """Return a detector that has seen the states `count` times, the last time at `NOW`."""
+    detector = ProblemDetector()
+    for cycle in range(1 - count, 1):
+        for snapshot in (HEALTHY, *states):
+            detector.check(snapshot, now=NOW + cycle * period_s)
+    return detector
+
+
+def test_four_drops_are_a_warning_until_the_broker_is_stable() -> None:
+    detector = after_cycles(4, DOWN)
+
+    (problem,) = detector.check(HEALTHY, now=NOW + 10).counted_problems
+    assert (problem.key, problem.effect.count, problem.since) == ("broker-flapping:2", 4, NOW - 270)
+    assert counted(detector.check(HEALTHY, now=NOW + 299)) == ["amber broker-flapping:2"]
+    assert detector.changes_at == NOW + 300
+    assert counted(detector.check(HEALTHY, now=NOW + 300)) == []
+
+
+def test_a_drop_is_part_of_the_problem_unless_it_lasts() -> None:
+    detector = after_cycles(4, DOWN)
+
+    assert counted(detector.check(DOWN, now=NOW + 10)) == ["amber broker-flapping:2"]
+    assert counted(detector.check(DOWN, now=NOW + 60)) == ["amber broker-missing:2"]
+
+
+def test_a_drop_that_blocks_writes_stays_critical() -> None:
+    rejecting = cluster(with_isr("orders", (1, 3), min_isr=3), states={2: BrokerState.MISSING})
+
+    assert counted(after_cycles(4, rejecting).check(rejecting, now=NOW + 1)) == ["red broker-missing:2"]
+
+
+@pytest.mark.parametrize(
+    ("count", "states", "period_s"),
+    [(3, (FENCED, DOWN, FENCED), 90), (6, (STOPPING, DOWN), 90), (6, (UNANSWERED,), 90), (6, (DOWN,), 250)],
+    ids=["three-restarts", "announced-shutdowns", "own-network", "far-apart"],
+)
+def test_restarts_and_lost_connections_are_not_flapping(
+    count: int, states: tuple[ClusterSnapshot, ...], period_s: float
+) -> None:
+    assert counted(after_cycles(count, *states, period_s=period_s).check(HEALTHY, now=NOW + 10)) == []

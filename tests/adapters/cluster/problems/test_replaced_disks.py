@@ -1,0 +1,126 @@
+"""Brokers and controllers that return with a new directory ID."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ktui.adapters.cluster.elections import UncleanElection
+from ktui.adapters.cluster.model import BrokerState, ControllerProbe
+from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_health
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.restarts.judge import assess_stop
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.text.stop_reasons import describe_stop_reason
+from tests.support.broker_faults import (
+    NEW_DISK,
+    OLD_DISK,
+    cluster,
+    counted,
+    replaced_voter,
+    replica,
+    with_isr,
+)
+from tests.tui.builders import NOW, broker, partition, topic
+
+ORDERS = with_isr("orders")
+SOLO = topic("solo", [partition(0, (3,)), partition(1, (2,))])
+ON_OLD_DISK, ON_NEW_DISK = [replica(3, OLD_DISK)], [replica(3, NEW_DISK)]
+BOTH_LISTED = [replica(3, OLD_DISK, age_s=20), *ON_NEW_DISK]
+KEY = "broker-disk-replaced:3"
+
+
+def following(*topics) -> ProblemDetector:
+    detector = ProblemDetector()
+    detector.check(cluster(*topics, replicas=ON_OLD_DISK), now=NOW - 20)
+    return detector
+
+
+def test_an_empty_disk_under_the_only_replica_is_critical_and_names_the_new_address() -> None:
+    moved = (broker(1), broker(2), replace(broker(3), port=9999))
+    returned = cluster(ORDERS, SOLO, replicas=ON_NEW_DISK, brokers=moved)
+
+    (problem,) = following(ORDERS, SOLO).check(returned, now=NOW).counted_problems
+
+    assert (problem.key, problem.severity, problem.effect.may_have_lost) == (KEY, "red", 1)
+    assert (problem.about.directory_id, problem.about.new_directory_id) == (OLD_DISK, NEW_DISK)
+    assert all(fact in (problem.reason or "") for fact in ("solo", "10.0.0.13:9092", "10.0.0.13:9999"))
+
+
+def test_an_empty_disk_of_the_last_in_sync_replica_is_critical() -> None:
+    offline = topic("orders", [partition(0, (2, 3), (3,), leader=-1)])
+    starting = cluster(offline, replicas=ON_NEW_DISK, states={3: BrokerState.MISSING})
+    detector = following(ORDERS)
+
+    assert counted(detector.check(starting, now=NOW)) == ["red broker-missing:3"]
+    assert counted(detector.check(cluster(ORDERS, replicas=ON_NEW_DISK), now=NOW + 5)) == [f"red {KEY}"]
+
+
+def test_a_single_check_sees_the_old_disk_while_the_leader_lists_it() -> None:
+    (problem,) = ProblemDetector().check(cluster(ORDERS, replicas=BOTH_LISTED), now=NOW).counted_problems
+
+    assert (problem.key, problem.severity, problem.is_at_least) == (KEY, "amber", True)
+
+
+def test_a_replaced_disk_explains_its_refill_and_ends_after_it() -> None:
+    detector = following(ORDERS)
+    refilling = cluster(with_isr("a", (1, 2)), with_isr("b", (1, 2)), replicas=ON_NEW_DISK)
+
+    assert counted(detector.check(refilling, now=NOW)) == [f"amber {KEY}"]
+    assert counted(detector.check(refilling, now=NOW + 3_600)) == [f"amber {KEY}"]
+    assert counted(detector.check(cluster(ORDERS, replicas=ON_NEW_DISK), now=NOW + 3_601)) == []
+
+
+def test_a_replaced_disk_explains_the_unclean_election_on_its_return() -> None:
+    elections = {"solo": {0: UncleanElection(NOW, is_certain=True)}}
+    returned = cluster(SOLO, replicas=ON_NEW_DISK, unclean_elections=elections)
+
+    problems = following(SOLO).check(returned, now=NOW)
+
+    assert problems.by_key["unclean-election:solo"].explained_by == KEY
+
+
+def test_another_cluster_or_a_duplicate_process_is_no_replaced_disk() -> None:
+    recreated = cluster(ORDERS, replicas=ON_NEW_DISK, cluster_id="other")
+    duplicated = cluster(ORDERS, replicas=[replica(3, OLD_DISK, age_s=0.4), *ON_NEW_DISK])
+
+    assert counted(following(ORDERS).check(recreated, now=NOW)) == []
+    assert counted(following(ORDERS).check(duplicated, now=NOW)) == []
+
+
+def test_a_voter_with_a_new_disk_must_be_removed_by_its_old_directory_id() -> None:
+    snapshot = replaced_voter()
+
+    (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
+
+    assert (problem.key, problem.next) == ("controller-missing:103", SuggestedAction.REPLACE_VOTER)
+    assert f"--controller-id 103 --controller-directory-id {OLD_DISK}" in shell_step(problem)
+    assert snapshot.quorum is not None
+    assert voter_health(snapshot, snapshot.quorum.voters[2]).condition is NodeCondition.REPLACED
+
+
+def test_a_voter_that_was_added_again_is_healthy_while_its_old_disk_is_listed() -> None:
+    snapshot = cluster(ORDERS, voters=[replica(103, NEW_DISK)], replicas=[replica(103, OLD_DISK, age_s=90)])
+
+    assert counted(ProblemDetector().check(snapshot, now=NOW)) == []
+
+
+def test_safe_to_stop_does_not_wait_for_a_replaced_voter_to_catch_up() -> None:
+    (reason,) = assess_stop(replaced_voter(), [102]).blocks
+
+    assert reason.replaced_voters == ((103, OLD_DISK),)
+    assert OLD_DISK in describe_stop_reason(reason)
+    assert "caught up" not in describe_stop_reason(reason)
+
+
+def test_a_replaced_voter_does_not_count_towards_an_election() -> None:
+    probes = (
+        ControllerProbe(101, "c:1", True),
+        ControllerProbe(102, "c:2", False),
+        ControllerProbe(103, "c:3", True, is_replaced=True),
+    )
+    leaderless = cluster(ORDERS, quorum=None, controller=None, has_no_controller=True, controllers=probes)
+
+    (problem,) = ProblemDetector().check(leaderless, now=NOW).counted_problems
+
+    assert (problem.next, problem.about.controllers) == (SuggestedAction.START, (102,))

@@ -1,0 +1,86 @@
+"""Brokers whose process runs, although they are unregistered or cut off from the quorum."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.broker_registry import BrokerRegistry
+from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ReadFailure
+from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.model import SuggestedAction
+from ktui.adapters.problems.recovery import recovery_steps
+from ktui.tui.cli.cluster.status_check import health_exit_code
+from ktui.tui.problems.descriptions import shell_step
+from ktui.tui.problems.recovery import describe_recovery
+from tests.support.broker_faults import cluster, counted, replica, with_isr
+from tests.tui.builders import NOW, broker
+
+CUT_OFF = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW - 5),)
+
+
+@pytest.mark.parametrize(
+    ("is_unregistered", "missing_s", "fetch_age_s", "step"),
+    [
+        (True, 60, 0.3, "restart broker 3"),
+        (True, 60, 40.0, "start broker 3"),
+        (False, 60, 0.3, "check broker 3"),
+        (False, 0.5, 0.6, "start broker 3"),
+    ],
+    ids=["unregistered", "unregistered-and-dead", "starting", "just-stopped"],
+)
+def test_the_advice_for_a_missing_broker_depends_on_its_metadata_fetches(
+    is_unregistered: bool, missing_s: float, fetch_age_s: float, step: str
+) -> None:
+    missing = broker(3, BrokerState.MISSING, since=NOW - missing_s, is_unregistered=is_unregistered)
+    snapshot = cluster(
+        with_isr("orders", (1, 2)),
+        brokers=(broker(1), broker(2), missing),
+        replicas=[replica(3, age_s=fetch_age_s)],
+    )
+
+    problems = ProblemDetector().check(snapshot, now=NOW)
+
+    assert counted(problems) == ["amber broker-missing:3"]
+    assert shell_step(problems.counted_problems[0]) == step
+    assert describe_recovery(recovery_steps(problems.problems)) == step
+
+
+@pytest.mark.parametrize("lists_fenced_brokers", [True, False])
+def test_a_broker_is_unregistered_only_if_a_complete_list_lacks_it(lists_fenced_brokers: bool) -> None:
+    registry, listed = BrokerRegistry(), [broker(1), broker(2, BrokerState.MISSING)]
+    if lists_fenced_brokers:
+        registry.keep_only([1, 2])
+
+    brokers = registry.update(listed, cluster(with_isr("orders")).shares, NOW)
+
+    assert [each.is_unregistered for each in brokers] == [False, False, lists_fenced_brokers]
+
+
+def test_a_cut_off_broker_is_critical_and_not_up_while_its_own_metadata_is_shown() -> None:
+    snapshot = cluster(with_isr("orders"), faults=CUT_OFF)
+
+    assert counted(ProblemDetector().check(snapshot, now=NOW)) == ["red broker-cut-off:3"]
+    assert (count_brokers_up(snapshot), health_exit_code(snapshot)) == (2, 1)
+
+
+def test_a_fenced_broker_that_is_cut_off_is_one_problem_with_that_cause() -> None:
+    snapshot = cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED}, faults=CUT_OFF)
+
+    (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
+
+    assert (problem.key, problem.next) == ("broker-fenced:3", SuggestedAction.CHECK_QUORUM_ACCESS)
+
+
+def test_a_combined_node_that_is_cut_off_is_one_problem() -> None:
+    snapshot = cluster(with_isr("orders"), faults=CUT_OFF)
+    assert snapshot.quorum is not None
+    quorum = replace(
+        snapshot.quorum, voters=(*snapshot.quorum.voters[:2], replica(3, age_s=30)), observers=()
+    )
+
+    assert counted(ProblemDetector().check(replace(snapshot, quorum=quorum), now=NOW)) == [
+        "red broker-cut-off:3"
+    ]

@@ -1,0 +1,102 @@
+"""Brokers that respond to ktui, but that the quorum leader does not hear from."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import replace
+from unittest.mock import Mock
+
+import pytest
+
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.polling import _cut_off
+from ktui.adapters.polling._cut_off import CutOffPoller
+from tests.adapters.polling.poll_states import NowhereLink, state
+from tests.support.broker_faults import replica
+from tests.support.virtual_time import run_virtual
+
+FOLLOWED = Quorum(101, 7, 5_000, (replica(101),), (replica(1), replica(2), replica(3)))
+WITHOUT_3 = replace(FOLLOWED, observers=FOLLOWED.observers[:2])
+STALE_3 = replace(FOLLOWED, observers=(*WITHOUT_3.observers, replica(3, age_s=40)))
+
+
+class Brokers:
+    """Brokers that respond, and that cannot forward a request unless `forwards` is set."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.responds, self.forwards, self.requests = True, False, 0
+        self.state, _ = state()
+        self.state.pool.learn({3: Address("host3", 9092)})
+        self.state.pool.choice = self.choice = Mock()
+        self._monkeypatch = monkeypatch
+        monkeypatch.setattr(_cut_off, "api_versions", self._api_versions)
+        monkeypatch.setattr(_cut_off, "describe_quorum", self._describe_quorum)
+
+    async def _api_versions(self, link: NowhereLink) -> None:
+        self.requests += 1
+        if not self.responds:
+            raise NoResponseError("timed out")
+
+    async def _describe_quorum(self, link: NowhereLink) -> QuorumResponse:
+        self.requests += 1
+        if not self.forwards:
+            await asyncio.sleep(_cut_off.CONFIRM_S)
+            raise NoResponseError("timed out")
+        return QuorumResponse(WITHOUT_3, {})
+
+    def reported(self, quorum_at: Callable[[int], Quorum]) -> list[list[str]]:
+        """Poll for twenty seconds, and return the brokers that are reported after each."""
+
+        async def follow() -> list[list[str]]:
+            poller, reported = CutOffPoller(self.state), []
+            running = asyncio.create_task(poller.run())
+            for second in range(20):
+                poller.learn(QuorumResponse(quorum_at(second), {}))
+                await asyncio.sleep(1)
+                reported.append(self.state.fault_locations(poller.what))
+            running.cancel()
+            return reported
+
+        return run_virtual(follow(), self._monkeypatch)
+
+
+@pytest.fixture
+def brokers(monkeypatch: pytest.MonkeyPatch) -> Brokers:
+    return Brokers(monkeypatch)
+
+
+def test_nothing_is_sent_while_every_broker_fetches(brokers: Brokers) -> None:
+    assert not any(brokers.reported(lambda at: FOLLOWED))
+    assert brokers.requests == 0
+
+
+@pytest.mark.parametrize("quorum", [WITHOUT_3, STALE_3], ids=["unlisted", "stale"])
+def test_a_broker_is_reported_and_avoided_until_it_fetches_again(brokers: Brokers, quorum: Quorum) -> None:
+    reported = brokers.reported(lambda at: quorum if at < 15 else FOLLOWED)
+
+    assert (reported[6], reported[14], reported[15]) == ([], ["broker 3"], [])
+    brokers.choice.avoid.assert_any_call({Address("host3", 9092)})
+    brokers.choice.avoid.assert_called_with(frozenset())
+
+
+def test_a_broker_gets_time_to_find_each_new_leader(brokers: Brokers) -> None:
+    assert not any(
+        brokers.reported(lambda at: replace(WITHOUT_3, leader_epoch=7 + at // 6) if at < 12 else FOLLOWED)
+    )
+
+
+def test_a_broker_that_does_not_respond_is_not_cut_off(brokers: Brokers) -> None:
+    brokers.responds = False
+
+    assert not any(brokers.reported(lambda at: STALE_3))
+
+
+def test_a_server_that_lists_no_observers_is_tested_once_and_not_reported(brokers: Brokers) -> None:
+    brokers.forwards = True
+
+    assert not any(brokers.reported(lambda at: WITHOUT_3))
+    assert brokers.requests == 2

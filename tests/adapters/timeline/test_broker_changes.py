@@ -1,0 +1,21 @@
+"""Broker events that polling derives from successive broker lists."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ktui.adapters.cluster.events import SourceName
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.timeline.broker_changes import BrokerChangeDetector
+from ktui.adapters.timeline.kinds import EventKind
+from tests.adapters.cluster.clusters import broker
+
+
+def test_a_new_address_is_a_restart_even_if_the_broker_was_never_seen_missing() -> None:
+    detector, moved = BrokerChangeDetector(), replace(broker(4), port=9999)
+    detector.update(SourceName.POLL, {4: broker(4)})
+
+    assert detector.update(SourceName.POLL, {4: moved}) == [
+        (EventKind.BROKER_RESTARTED, 4, BrokerState.UP, "address host4:9092 → host4:9999")
+    ]
+    assert detector.update(SourceName.POLL, {4: moved}) == []
