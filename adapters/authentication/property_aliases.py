@@ -57,21 +57,7 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
     def bad(key: str, reason: str) -> ConfigError:
         return ConfigError(f"{what}: line {normalized[key].line}: {key}: {reason}")
 
-    misnamed_key = next(
-        (
-            key
-            for key, entry in normalized.items()
-            if _PROTOCOL_KEY_PATTERN.search(key) and not _PLAINTEXT_VALUE.fullmatch(entry.value)
-        ),
-        None,
-    )
-    if misnamed_key is not None and _PROTOCOL not in normalized:
-        if is_server_config(normalized):  # The key belongs to a plugin, such as a metrics reporter.
-            raise ConfigError(f"{what} {misread_reason('', normalized)}")
-        raise bad(
-            misnamed_key,
-            f"property names must have no prefix. Write each property on its own line, as in {_PROTOCOL}=…",
-        )
+    _reject_misnamed_protocol(normalized, what, bad)
     java = dict(normalized)
     for name, entry in normalized.items():
         if name in FILE_PROPERTIES:
@@ -95,6 +81,20 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
     ):
         java.setdefault(_SERVICE, PropertyEntry("kafka", 0))
     return java
+
+
+def _reject_misnamed_protocol(
+    entries: Mapping[str, PropertyEntry], what: str, bad: Callable[[str, str], ConfigError]
+) -> None:
+    """Raise ConfigError if a protocol other than PLAINTEXT is set only under a longer key."""
+    if _PROTOCOL in entries:
+        return
+    for key, entry in entries.items():
+        if _PROTOCOL_KEY_PATTERN.search(key) and not _PLAINTEXT_VALUE.fullmatch(entry.value):
+            if is_server_config(entries):  # The key belongs to a plugin, such as a metrics reporter.
+                raise ConfigError(f"{what} {misread_reason('', entries)}")
+            advice = f"Write each property on its own line, as in {_PROTOCOL}=…"
+            raise bad(key, f"property names must have no prefix. {advice}")
 
 
 def merge_sasl_credentials(entries: dict[str, PropertyEntry], bad: Callable[[str, str], ConfigError]) -> None:

@@ -9,7 +9,6 @@ import pytest
 
 from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.root import command_line
-from ktui.tui.cli.settings.reading import _csv_entry
 from tests.tui.cli.command_tree import COMMANDS, flags_of
 
 LIST_COMMANDS = [
@@ -41,5 +40,5 @@ def test_control_characters_are_escaped_only_on_a_terminal(
 
 
 def test_a_negative_config_value_is_a_number(capsys: pytest.CaptureFixture[str]) -> None:
-    print_csv(("value",), (_csv_entry({"value": value}) for value in ("-1", "-1+2", "007", None)))
+    print_csv(("value",), ({"value": value} for value in ("-1", "-1+2", "007", None)))
     assert capsys.readouterr().out.split() == ["value", "-1", "'-1+2", "007", '""']
