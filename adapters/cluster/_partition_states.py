@@ -9,13 +9,12 @@ from __future__ import annotations
 from enum import StrEnum
 from typing import NamedTuple
 
-from ktui.adapters.cluster._reassigning import table_to_classify
 from ktui.adapters.cluster.health import PartitionClass, PartitionHealth, _is_isr_short
 from ktui.adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, Partition, column
 from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui.adapters.cluster.problems.stalls import Stalls
-from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.cluster.topics import Topic, _table_to_classify
 
 
 class State(StrEnum):
@@ -117,7 +116,7 @@ def under_replicated_flags(topic: Topic) -> list[int]:
     """Return `is_under_replicated` as 1 or 0 for each of the topic's partitions, without unpacking them."""
     if not topic.health.under_replicated:
         return [0] * topic.partition_count
-    table = table_to_classify(topic)
+    table = _table_to_classify(topic)
     return list(map(int, map(_is_isr_short, column(table, Column.REPLICAS), column(table, Column.ISR))))
 
 

@@ -8,13 +8,13 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, lru_cache
 from heapq import merge
 from itertools import accumulate, chain, compress
 from operator import attrgetter, is_not
 from typing import Final
 
-from ktui.adapters.cluster._reassigning import AddingReplicas, copying_partitions, table_to_classify
+from ktui.adapters.cluster._reassigning import AddingReplicas, is_copying, with_full_isr
 from ktui.adapters.cluster.broker_shares import Shares, count_broker_shares
 from ktui.adapters.cluster.health import (
     ALL_HEALTHY,
@@ -27,7 +27,7 @@ from ktui.adapters.cluster.health import (
     sum_health,
     unhealthy_partitions,
 )
-from ktui.adapters.cluster.partitions import Column, Partition, column, count_partitions
+from ktui.adapters.cluster.partitions import Column, Partition, column, count_partitions, partition_at
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
 from ktui.aliases import method_aliases
@@ -96,7 +96,7 @@ class Topic:
             # A topic being deleted loses its leaders on purpose. Kafka's own metrics exclude it too.
             health, settings = ALL_HEALTHY, self.settings
             if not self.is_deleting:
-                table = table_to_classify(self)
+                table = _table_to_classify(self)
                 health = compute_health(table, settings.min_isr, len(self.moving), settings.is_strict)
             object.__setattr__(self, "_health", health)
         return health
@@ -108,13 +108,13 @@ class Topic:
 
     def class_of(self, partition: Partition) -> PartitionClass:
         """Return the health class of one of this topic's partitions."""
-        if self.is_deleting or partition.index in copying_partitions(self):
+        if self.is_deleting or (self.moving and partition.index in _copying_partitions(self)):
             return PartitionClass.OK
         return classify_partition(partition, self.settings.min_isr, self.settings.is_strict)
 
     def troubles(self) -> Iterator[tuple[int, PartitionClass]]:
         """Yield the index and class of each loaded partition that is not OK."""
-        table = b"" if self.is_deleting else table_to_classify(self)
+        table = b"" if self.is_deleting else _table_to_classify(self)
         return unhealthy_partitions(table, self.settings.min_isr, self.settings.is_strict)
 
     def mark_healthy(self) -> Topic:
@@ -184,6 +184,25 @@ class Topic:
             for listed, isr in zip(replicas, column(self.table, Column.ISR), strict=True)
         )
         return min((in_sync for listed, in_sync in counts if listed - in_sync <= 1), default=0) or None
+
+
+@lru_cache(maxsize=256)  # Each of a topic's rows needs the result.
+def _copying_partitions(topic: Topic) -> frozenset[int]:
+    """Return the topic's partitions that lack only the replicas that a reassignment is adding."""
+    adding, settings, factor = dict(topic.adding), topic.settings, topic.replication_factor
+    rows = (partition_at(topic.table, index) for index in topic.moving if index < topic.partition_count)
+    return frozenset(
+        row.index
+        for row in rows
+        if is_copying(
+            row, classify_partition(row, settings.min_isr, settings.is_strict), adding.get(row.index), factor
+        )
+    )
+
+
+def _table_to_classify(topic: Topic) -> bytes:
+    """Return the topic's partition table, in which a healthy reassignment counts as fully in sync."""
+    return with_full_isr(topic.table, _copying_partitions(topic)) if topic.moving else topic.table
 
 
 def precompute_health(topics: Iterable[Topic]) -> None:
