@@ -22,7 +22,7 @@ class ReadPipeline:
     """
 
     def __init__(self, session: ZkSession) -> None:
-        self._session = session
+        self.session = session
         self._in_flight: deque[tuple[NodesRequest, asyncio.Task[bytes]]] = deque()
 
     def __len__(self) -> int:
@@ -34,7 +34,7 @@ class ReadPipeline:
 
     async def send(self, question: NodesRequest) -> None:
         """Send a request without waiting for its response. The caller must ensure that the pipeline is not full."""
-        task = asyncio.create_task(self._session.read_many(question.paths()))
+        task = asyncio.create_task(self.session.read_many(question.paths()))
         self._in_flight.append((question, task))
         await asyncio.sleep(0)  # Send it now, before handling responses that may have arrived already.
 

@@ -18,7 +18,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE, freeze_allocations
 from ktui.adapters.zookeeper.connection.protocol import ZkSession
-from ktui.adapters.zookeeper.connection.wire import decode_nodes
+from ktui.adapters.zookeeper.connection.wire import NO_NODE, decode_nodes
 from ktui.adapters.zookeeper.decode import (
     CLUSTER_ID,
     DELETE_TOPICS,
@@ -137,6 +137,7 @@ class TopicsFollower:
         self._reporter = TopicReporter(report)
         self._wake = asyncio.Event()
         self._stale_lists: set[str] = set()
+        self._deleting: set[str] = set()
         self._changed = ChangedTopics()
         self._changes_read_at = -math.inf
         self._is_behind = False
@@ -227,9 +228,24 @@ class TopicsFollower:
                 self._remove_topics(gone)
                 await self._load_new_topics(session, pipeline, await sort_incrementally(list(new)))
         if DELETE_TOPICS in self._stale_lists:
-            self._stale_lists.discard(DELETE_TOPICS)
-            deleting = await self._list_children(session, DELETE_TOPICS, "deletions", watch=True)
-            self._reporter.report(self._store.mark_deleting(deleting or ()))
+            await self._read_deletions(session)
+
+    async def _read_deletions(self, session: ZkSession, suspects: Iterable[str] = ()) -> None:
+        """Read and report the pending deletions, and remove the `suspects` whose deletion has already finished.
+
+        A deletion takes the partitions offline, so a topic must never be reported between losing its mark and
+        disappearing.
+        """
+        self._stale_lists.discard(DELETE_TOPICS)
+        deleting = set(await self._list_children(session, DELETE_TOPICS, "deletions", watch=True) or ())
+        unmarked = sorted({*self._deleting, *suspects} - deleting)
+        self._deleting = deleting
+        async with aclosing(read_topic_batches(session, unmarked)) as batches:
+            async for batch, response, _ in batches:
+                nodes = zip(batch, decode_nodes(response), strict=True)
+                gone = (name for name, node in nodes if node.error == NO_NODE)
+                self._remove_topics([name for name in gone if name in self._store])
+        self._reporter.report(self._store.mark_deleting(deleting))
 
     async def _list_children(
         self, session: ZkSession, path: str, fault_name: str, *, watch: bool
@@ -354,7 +370,7 @@ class TopicsFollower:
     async def _send_request(self, pipeline: ReadPipeline, request: NodesRequest) -> None:
         """Send a request through the pipeline, first applying the oldest response if the pipeline is full."""
         if pipeline.is_full:
-            self._apply_response(*await pipeline.receive())
+            await self._receive(pipeline)
         for record, rows, with_node in request.spans:
             if with_node:
                 self._changed.drop(record.name, rows)
@@ -363,7 +379,17 @@ class TopicsFollower:
     async def _drain_pipeline(self, pipeline: ReadPipeline) -> None:
         """Wait for all in-flight responses and apply them."""
         while len(pipeline):
-            self._apply_response(*await pipeline.receive())
+            await self._receive(pipeline)
+
+    async def _receive(self, pipeline: ReadPipeline) -> None:
+        """Apply the oldest response, after any deletion that may explain it.
+
+        ZooKeeper signals the deletion before it returns the partition states that the deletion has changed.
+        """
+        request, response = await pipeline.receive()
+        if DELETE_TOPICS in self._stale_lists and self._reporter.is_complete:
+            await self._read_deletions(pipeline.session, [record.name for record, _, _ in request.spans])
+        self._apply_response(request, response)
 
     def _apply_response(self, request: NodesRequest, response: bytes) -> None:
         """Apply a response to the store, report the changes and schedule any follow-up reads."""

@@ -148,3 +148,29 @@ async def test_without_a_tree_watch_states_are_read_again_and_again(
     await watched.until(lambda: watched.is_complete)
     tree.state("orders", 0, 2, [2, 3], epoch=1)
     await watched.until(lambda: watched.rows("orders")[0].leader == 2)
+
+
+def offline_reports(watched: Watched, name: str) -> list[bool]:
+    """Return, for each report in which the topic's first partition has no leader, whether it is being deleted."""
+    states = (state for event in watched.of(TopicsReplaced) for state in event.topics if state.name == name)
+    return [state.is_deleting for state in states if next(iter(partitions(state.table))).leader == -1]
+
+
+async def test_a_deletion_during_a_pending_read_is_not_an_outage(big: Watched) -> None:
+    big.tree.state("t001", 0, 2, [2, 3], epoch=1)
+    await asyncio.sleep(0.002)  # The follower now waits for more changes before it reads.
+    big.tree.put("/admin/delete_topics/t000")
+    big.tree.state("t000", 0, -1, [1], epoch=1)
+    await big.until(lambda: offline_reports(big, "t000"))
+    assert set(offline_reports(big, "t000")) == {True}
+
+
+async def test_a_topic_is_not_offline_between_losing_its_deletion_mark_and_disappearing(big: Watched) -> None:
+    big.tree.put("/admin/delete_topics/t000")
+    await big.until(lambda: big.topics["t000"].is_deleting)
+    big.tree.state("t000", 0, -1, [1], epoch=1)
+    await big.until(lambda: offline_reports(big, "t000"))
+    big.tree.delete("/brokers/topics/t000")
+    big.tree.delete("/admin/delete_topics/t000")
+    await big.until(lambda: "t000" not in big.topics)
+    assert set(offline_reports(big, "t000")) == {True}
