@@ -36,7 +36,7 @@ from ktui.adapters.groups.log_offsets import (
     merge_ranges,
     offsets_in_partitions,
 )
-from ktui.adapters.groups.model import GroupListing, LastActive
+from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, LastActive
 from ktui.adapters.groups.reading import (
     GROUPS_PER_REQUEST,
     GroupReport,
@@ -412,6 +412,8 @@ class GroupPoller:
         reports = await read_groups(
             self._link(broker), groups, self.snapshot().topics, with_members=with_members
         )
+        if not with_members and (uncommitted := [g for g in groups if _needs_members(g, reports[g.name])]):
+            reports |= await read_groups(self._link(broker), uncommitted, self.snapshot().topics)
         if any(report.has_moved for report in reports.values()):
             self._jobs.forget(JobKind.LIST)
         # A former coordinator knows nothing about the group, so keep the old data until the new one is found.
@@ -525,6 +527,11 @@ class GroupPoller:
         counts = {broker: len(self._store.coordinated_by(broker)) for broker in self._live_broker_ids()}
         self._store.take_readers(search.result(counts))
         self._publish_soon()
+
+
+def _needs_members(group: GroupListing, report: GroupReport) -> bool:
+    """Return whether only the members' assignments can show which topics a group consumes."""
+    return report.offsets is not None and not report.offsets and group.state not in EMPTY_STATES
 
 
 def _batch_by_partition_count(reports: Mapping[str, GroupReport]) -> Iterator[list[str]]:

@@ -22,6 +22,7 @@ from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest, GroupsSnap
 from tests.adapters.changes.answering_link import AnsweringLink
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
+from tests.adapters.groups import coordinators
 from tests.adapters.groups.coordinators import (
     DESCRIBE,
     FETCH,
@@ -333,3 +334,17 @@ async def test_a_cycle_is_published_without_a_hung_coordinator(monkeypatch: pyte
         await until(lambda: [detail.lag for detail in views[-1].details.values()] == [LAG] * 3)
         assert hung.keys().count(DESCRIBE) == 1
         assert not views[-1].faults
+
+
+async def test_a_background_poll_describes_only_the_live_groups_without_offsets(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    listed = coordinators._listed
+    monkeypatch.setattr(coordinators, "_listed", lambda name: listed(name) | {"group_state": "Stable"})
+    coordinator = Coordinator(["committed", "new"], readers=frozenset({"committed"}))
+    async with watching(coordinator) as watch:
+        watch.set_interest(GroupInterest(has_list=True))
+        await until(lambda: watch.view.is_listed)
+        await watch._poll_background_groups(1, list(watch.view.listed), watch.rounds)
+        assert watch.view.details["new"].parts is not None
+        assert coordinator.described["committed"] == 0
