@@ -12,7 +12,7 @@ from statistics import median
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Member
+from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Committed, Member
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 from ktui.aliases import method_aliases
 
@@ -133,6 +133,8 @@ class PartitionFacts:
     """The retention time, or None if records are not deleted by age or it is unknown."""
     fullness: float | None = None
     """The partition's size as a fraction of its retention limit, or None if it has no limit or was not measured."""
+    reported_lag: int | None = None
+    """The lag that the coordinator reports for a share group, whose committed offset trails its acknowledgements."""
 
     @property
     def key(self) -> TopicPartition:
@@ -149,7 +151,7 @@ class PartitionFacts:
         position = self.position
         if position is None or self.end is None or self.is_read_up:
             return 0
-        return max(0, self.end - max(position, self.start or 0))
+        return Committed(position, self.reported_lag).lag(self.end, self.start or 0)
 
     @property
     def is_among_oldest(self) -> bool:
@@ -254,6 +256,7 @@ class GroupFacts:
     """The data that could not be read, with the reason for each item."""
     is_partial: bool = False
     """Whether the group has, or may have, offsets on topics that this principal may not describe."""
+    is_share_group: bool = False
 
     @property
     def is_empty(self) -> bool:

@@ -127,6 +127,7 @@ class GroupInspection:
             is_awaited=state.is_awaited,
             unknown={**self._unknown, **unknown},
             is_partial=report.is_partial,
+            is_share_group=group.type is GroupType.SHARE,
         )
 
     async def until_settled(
@@ -361,6 +362,7 @@ class GroupInspection:
             seen_from=history.seen_from,
             ends=tuple(history.ends),
             watched_s=state.now - max(self._began_at, history.watched_from),
+            reported_lag=None if committed is None else committed.told_lag,
         )
 
 

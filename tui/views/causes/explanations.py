@@ -103,8 +103,8 @@ def explain_finding(finding: Finding, now: float) -> str:
         case BeyondEndEvidence(committed, end):
             return (
                 f"The committed offset is {number(committed)}, but the end offset is {number(end)}. The topic was"
-                " recreated or lost records. Consumers resume according to auto.offset.reset. To choose the offset"
-                " yourself, run ktui group reset."
+                " recreated or lost records. Consumers resume according to their offset reset policy."
+                " To choose the offset yourself, run ktui group reset."
             )
 
 
@@ -122,7 +122,7 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
         offset_caveat = (
             ""
             if finding.offset is not None
-            else " Depending on auto.offset.reset, it may be stuck on an older record."
+            else " Depending on its offset reset policy, it may be stuck on an older record."
         )
         return (
             f"{subject} has not committed an offset for this partition{duration}, and {backlog}."
@@ -344,8 +344,9 @@ def uncommitted_partitions_message(facts: GroupFacts) -> str | None:
     )
     if not uncommitted:
         return None
+    config = "share.auto.offset.reset" if facts.is_share_group else "auto.offset.reset"
     return (
         f"No offsets are committed for {counted(uncommitted, 'non-empty partition')}. The consumers may be waiting"
-        " for new records (auto.offset.reset=latest), stuck on the first record (earliest), or"
+        f" for new records ({config}=latest), stuck on the first record (earliest), or"
         " storing offsets elsewhere."
     )

@@ -6,6 +6,8 @@ from array import array
 from collections.abc import Mapping
 from typing import Any
 
+import pytest
+
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.groups.causes import inspection
 from ktui.adapters.groups.causes.facts import GroupFacts
@@ -14,6 +16,8 @@ from ktui.adapters.groups.causes.inspection import GroupInspection
 from ktui.adapters.groups.causes.rules import diagnose_lag
 from ktui.adapters.groups.history.commits import Commits
 from ktui.adapters.groups.history.model import GroupLog
+from ktui.adapters.groups.model import Committed
+from ktui.adapters.groups.reading import GroupReport
 from tests.adapters.client.connections.stub import METADATA, running
 from tests.adapters.groups import coordinators
 from tests.adapters.groups.coordinators import COMMITTED, RANGES, TOPIC, Coordinator, pool_of, snapshot_of
@@ -92,3 +96,15 @@ async def test_nothing_is_committed_joined_or_made() -> None:
     facts = await look(broker)
     assert max(part.watched_s for part in facts.parts) < PATIENCE_S
     assert set(broker.keys()) <= READS_ONLY
+
+
+@pytest.mark.parametrize("lag", [0, 5])
+async def test_the_lag_of_a_share_group_is_the_one_that_its_coordinator_reports(
+    monkeypatch: pytest.MonkeyPatch, lag: int
+) -> None:
+    async def read_groups(*_: object) -> dict[str, GroupReport]:
+        return {"g": GroupReport(None, {(TOPIC, 0): Committed(COMMITTED, lag)})}
+
+    monkeypatch.setattr(inspection, "read_groups", read_groups)
+    (part,) = (await look(Coordinator(["g"]))).parts
+    assert (part.lag, part.unread is None) == (lag, not lag)
