@@ -78,6 +78,8 @@ class _ExplainedAssessment(NamedTuple):
     gone: Sequence[Broker] = ()
     connectors: tuple[str, ...] = ()
     problems: tuple[Problem, ...] = ()
+    standalone_since: Mapping[ProblemKind, float] = {}
+    """The kinds of problem that no broker explained when they were first listed, each with that time."""
 
 
 @method_aliases(look="detect")
@@ -112,7 +114,8 @@ class GroupProblems:
             entry = before.get(name)
             if entry is None or entry.found.detail is not detail:
                 self.judged += 1
-                entry = _ExplainedAssessment(assess_group(detail, entry and entry.found, view.watched_s))
+                found = assess_group(detail, entry and entry.found, view.watched_s)
+                entry = _ExplainedAssessment(found, standalone_since=entry.standalone_since if entry else {})
             self._assessments[name] = _update_causes(entry, snapshot, unavailable, keys.get(name, ()))
         self.is_known = view is EMPTY_GROUPS or (self._has_complete_data(view) and not is_offline)
         self._problems = [problem for entry in self._assessments.values() for problem in entry.problems]
@@ -345,9 +348,22 @@ def _update_causes(
     """Link an assessment's problems to their possible causes, or return it unchanged if the causes are the same."""
     found = entry.found
     gone = _suspect_brokers(found, unavailable) if found.problems else ()
-    if not found.problems or (entry.problems and (entry.gone, entry.connectors) == (gone, keys)):
+    if not found.problems:
+        return _ExplainedAssessment(found)
+    if entry.problems and (entry.gone, entry.connectors) == (gone, keys):
         return entry
-    return _ExplainedAssessment(found, gone, keys, _with_causes(found, snapshot, gone, keys))
+    needed = _blocking_brokers(found, snapshot) if gone else frozenset()
+    blocking = [broker for broker in gone if broker.id in needed]
+    last_left_at = max((broker.since or 0.0 for broker in unavailable if broker.id in needed), default=0.0)
+    problems, standalone = [], {}
+    for problem in found.problems:
+        listed_at = entry.standalone_since.get(problem.kind)
+        # A broker that left after the problem was listed did not cause it, even if it now blocks the group too.
+        causes = () if listed_at is not None and listed_at < last_left_at else blocking
+        if not causes:
+            standalone[problem.kind] = listed_at or found.detail.read_at or 0.0
+        problems.append(_with_causes(problem, causes, keys))
+    return _ExplainedAssessment(found, gone, keys, tuple(problems), standalone)
 
 
 def _suspect_brokers(found: _Assessment, unavailable: Sequence[Broker]) -> Sequence[Broker]:
@@ -359,19 +375,11 @@ def _suspect_brokers(found: _Assessment, unavailable: Sequence[Broker]) -> Seque
     return [broker for broker in unavailable if (broker.since or 0.0) <= until]
 
 
-def _with_causes(
-    found: _Assessment, snapshot: ClusterSnapshot, gone: Sequence[Broker], connectors: tuple[str, ...]
-) -> tuple[Problem, ...]:
-    """Return the group's problems with the keys of related broker and connector problems in `may_follow_from`."""
-    needed = _blocking_brokers(found, snapshot) if gone else frozenset()
-    brokers = (
-        problem_key(DOWN_BROKER_KINDS[broker.state], ProblemSubject(broker=broker.id))
-        for broker in gone
-        if broker.id in needed
-    )
-    causes = (CLUSTER_UNREACHABLE_KEY, *brokers, *connectors)
-    return tuple(
-        replace(problem, may_follow_from=(*causes, *problem.may_follow_from)) for problem in found.problems
+def _with_causes(problem: Problem, blocking: Sequence[Broker], connectors: tuple[str, ...]) -> Problem:
+    """Return the problem with the keys of related broker and connector problems in `may_follow_from`."""
+    brokers = (problem_key(DOWN_BROKER_KINDS[one.state], ProblemSubject(broker=one.id)) for one in blocking)
+    return replace(
+        problem, may_follow_from=(CLUSTER_UNREACHABLE_KEY, *brokers, *connectors, *problem.may_follow_from)
     )
 
 

@@ -184,3 +184,13 @@ def test_of_a_thousand_groups_those_are_judged_that_changed() -> None:
     again = rules.detect(changed, snapshot)
     assert rules.judged == 1_003
     assert all(one is other for one, other in zip(first[:-3], again[:-3], strict=True))
+
+
+def test_a_broker_that_leaves_after_a_group_was_listed_as_stuck_does_not_explain_it() -> None:
+    detector = ProblemDetector()
+    detector.check(cluster(NOW - 610, isr=(1, 2)), view(detail("reports", part())), now=NOW)
+    blocked = cluster(NOW - 610)
+    second = replace(blocked.brokers[1], state=BrokerState.MISSING, since=NOW + 30)
+    blocked = replace(blocked, brokers=(blocked.brokers[0], second, blocked.brokers[2]))
+    seen = detector.check(blocked, view(detail("reports", part())), now=NOW + 40)
+    assert seen.by_key["group-stuck:reports"].explained_by is None
