@@ -161,6 +161,20 @@ class AlertTracker:
                 self._warning_since.pop(name, None)
         return changed
 
+    def shift_clock(self, step_s: float) -> None:
+        """Move the running periods along with a step of the wall clock, so that they measure only observed time."""
+        if not step_s:
+            return
+
+        def shifted(at: float | None) -> float | None:
+            return None if at is None else at + step_s
+
+        for cause in self._causes.values():
+            cause.held_from, cause.well_from = shifted(cause.held_from), shifted(cause.well_from)
+            cause.absent_from, self.is_changed = shifted(cause.absent_from), True
+        self._steady = {name: (severity, at + step_s) for name, (severity, at) in self._steady.items()}
+        self._warning_since = {name: at + step_s for name, at in self._warning_since.items()}
+
     def resolve_ignored(self, is_ignored: Callable[[str], bool], now: float) -> list[Alert]:
         """Resolve and return the alerts whose kind or key the user ignores."""
         changed: list[Alert] = []

@@ -20,8 +20,13 @@ class SleepDetector:
 
     def has_slept(self) -> bool:
         """Return whether the machine slept, or its clock was changed, since the previous call."""
+        return self.step_s() != 0
+
+    def step_s(self) -> float:
+        """Return how far sleep or a change of the clock has moved the wall clock since the previous call."""
         before, self._offset_s = self._offset_s, self._clock_offset()
-        return abs(self._offset_s - before) > MIN_DRIFT_S
+        step_s = self._offset_s - before
+        return step_s if abs(step_s) > MIN_DRIFT_S else 0.0
 
     @staticmethod
     def _clock_offset() -> float:

@@ -35,7 +35,9 @@ from ktui.adapters.metrics.text import (
 from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
+from ktui.adapters.rates.sleep import SleepDetector
 from ktui.adapters.watching import day
+from ktui.adapters.watching._replacement import ReplacementDetector
 from ktui.adapters.watching.active_groups import ActiveGroups
 from ktui.adapters.watching.day import HealthHistory, HealthState
 from ktui.adapters.watching.dispatch import AlertDispatcher, ReceiverLoaders
@@ -152,6 +154,7 @@ class ClusterWatcher:
         self._history = store.read(day.FILE, day.parse_health_history) or HealthHistory()
         self._history_saved_at = -inf
         self._active_groups = ActiveGroups(store)
+        self._replacement = ReplacementDetector(store)
         self.sight = ClusterSupervisor(
             orders.open_target, store, self._run_companion_tasks, with_rates=orders.recording is not None
         )
@@ -181,8 +184,10 @@ class ClusterWatcher:
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self.sight.run())
             tasks.create_task(self.dispatch.run())
+            clock = SleepDetector()
             while True:
                 await asyncio.sleep(TICK_INTERVAL_S)
+                self._tracker.shift_clock(clock.step_s())
                 self.tick(time.time())
 
     async def _run_companion_tasks(self, cluster: LiveCluster) -> None:
@@ -208,10 +213,11 @@ class ClusterWatcher:
         picture, unavailable_reason = self.sight.picture, self.sight.unavailable_reason
         if unavailable_reason is not None:
             self._unavailable_at = time.monotonic()
-        watched_s, sightings = (
-            time.monotonic() - self._unavailable_at,
-            list(self._current_observations(picture, unavailable_reason)),
-        )
+        watched_s = time.monotonic() - self._unavailable_at
+        sightings = [
+            *self._current_observations(picture, unavailable_reason),
+            *self._check_replacement(picture, now),
+        ]
 
         def is_recovered(kind: str, subject: str | None) -> bool:
             hidden = self.sight.hidden_topics
@@ -229,6 +235,16 @@ class ClusterWatcher:
         if unavailable_reason is not NO_RESPONSE_YET:
             self._update_history(sightings, now, is_unreadable=unavailable_reason is not None)
         self._update_health(picture, unavailable_reason, now)
+
+    def _check_replacement(self, state: ClusterState, now: float) -> Iterator[Sighting]:
+        """Report a change of the cluster ID, and yield its sighting while it is recent."""
+        if (message := self._replacement.update(state.snapshot.cluster_id, now)) is not None:
+            self.orders.say(message)
+        sighting, limits = self._replacement.sighting(now), self.sight.limits
+        if sighting is not None and not (
+            limits.ignores_key(sighting.kind) or limits.ignores_key(sighting.key)
+        ):
+            yield sighting
 
     def _resolve_ignored(self, now: float) -> list[Alert]:
         """Resolve the alerts that fired before their problem was added to `ignore`."""

@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import json
 import shutil
+import time
 from collections.abc import Iterable
+from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 
@@ -21,8 +23,10 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity
 from ktui.adapters.watching.day import HealthState, read_health_history
 from ktui.adapters.watching.state_store import WatchStateStore
+from ktui.adapters.watching.watcher import ClusterWatcher
 from tests.adapters.watching.scripted_watcher import Pager, ScriptedWatcher, failed_disks, with_problems
 from tests.support.patience import PATIENCE_S
+from tests.support.virtual_time import run_virtual
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, topic
 from tests.tui.made_up_groups import detail, listed, part, view
 
@@ -211,3 +215,42 @@ async def test_the_state_of_the_first_release_opens_whole() -> None:
         assert rows(watcher.show(kraft([slow]), 210)) == [
             "resolved amber broker-missing:3", "resolved red broker-missing:3", "firing amber under-replicated:slow",
         ]  # fmt: skip
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_changed_cluster_id_fires_an_alert_for_an_hour(is_restarted: bool) -> None:
+    old, new = replace(small(), cluster_id="old-id"), replace(small(), cluster_id="new-id")
+    with ExitStack() as stack:
+        watcher = stack.enter_context(ScriptedWatcher())
+        assert watcher.show(old, 60) == []
+        if is_restarted:
+            stack.close()
+            watcher = stack.enter_context(ScriptedWatcher(now=watcher.now))
+        (alert,) = watcher.show(new, 3_500)
+        assert rows([alert]) == ["firing red cluster-mismatch:replaced"]
+        assert "from old-id to new-id" in alert.annotations["description"]
+        assert sum("from old-id to new-id" in message for message in watcher.said) == 1
+        assert rows(watcher.show(new, 300)) == ["resolved red cluster-mismatch:replaced"]
+
+
+def test_a_changed_cluster_id_can_be_ignored() -> None:
+    with ScriptedWatcher(ignore=["cluster-mismatch"]) as watcher:
+        watcher.show(replace(small(), cluster_id="old-id"), 60)
+        assert watcher.show(replace(small(), cluster_id="new-id"), 60) == []
+
+
+def test_a_step_of_the_wall_clock_does_not_shorten_a_pending_period(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def alert_times() -> list[float]:
+        began, steps, times = time.monotonic(), [0.0], []
+        monkeypatch.setattr(time, "time", lambda: NOW + time.monotonic() - began + steps[-1])
+        with ScriptedWatcher() as watcher:
+            monkeypatch.setattr(ScriptedWatcher, "tick", ClusterWatcher.tick)
+            watcher.show(without_broker_3(1, 2), 0)
+            async with watcher.delivering():
+                for second in range(90):
+                    await asyncio.sleep(1)
+                    steps.append(3_600.0 if second >= 10 else 0.0)
+                    times += [time.monotonic() - began] * (len(watcher.news) - len(times))
+        return times
+
+    assert run_virtual(alert_times(), monkeypatch) == [pytest.approx(62, abs=2)]
