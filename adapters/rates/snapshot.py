@@ -18,6 +18,7 @@ from ktui.adapters.rates.keys import CLUSTER, BytesRate, ClusterKey, RateKey, Ra
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.past.model import BACKFILL_MS, PastTraffic
 from ktui.adapters.rates.series import SeriesSnapshot
+from ktui.adapters.rates.sleep import MIN_DRIFT_S
 from ktui.adapters.rates.smoothing import SmoothedRate
 from ktui.lower_bound import derived_from
 
@@ -208,9 +209,18 @@ class RatesSnapshot:
     def _points(self, key: RateKey, tier: int, count: int) -> list[RatePoint]:
         """Return the latest `count` points of a series in one tier."""
         frames = self._frames(key, tier, count)
-        return [
-            RatePoint(frame.at, value) for frame, value in zip(frames, self._values(key, frames), strict=True)
-        ]
+        return list(map(RatePoint, self._times(frames), self._values(key, frames)))
+
+    def _times(self, frames: Sequence[RateFrame]) -> list[float]:
+        """Return the frames' times. If the wall clock was set back, those of the earlier frames move back with it."""
+        times, shift_s = [], 0.0
+        later_at, later_clock = self.at, self.clock
+        for frame in reversed(frames):
+            if frame.at + shift_s > later_at + MIN_DRIFT_S:
+                shift_s = later_at - max(0.0, later_clock - frame.clock) - frame.at
+            later_at, later_clock = frame.at + shift_s, frame.clock
+            times.append(later_at)
+        return times[::-1]
 
     def _frames(self, key: RateKey, tier: int, count: int) -> Sequence[RateFrame]:
         """Return the latest `count` frames of the tier that holds a key's series."""

@@ -7,6 +7,7 @@ from math import ceil, inf
 from typing import Final
 
 from ktui.adapters.rates.keys import RateKey
+from ktui.adapters.rates.past.counting import CLOCK_TOLERANCE_MS
 from ktui.adapters.rates.past.model import Doubt, TrafficSeries, TrafficStep
 from ktui.adapters.rates.snapshot import RatePoint, RatesSnapshot
 from ktui.lower_bound import LowerBound
@@ -44,6 +45,8 @@ def split_at_live(
     """Return the past steps to draw, and the time after which the live samples take over."""
     if past is None or all(step.messages is None for step in past.steps):
         return (), -inf
+    if live and 1000 * live[-1].at < past.steps[-1].end_ms - CLOCK_TOLERANCE_MS:
+        return (), -inf  # The clock was set back, so the steps would cover the live samples.
     # The first samples are often lower bounds, because not every leader has responded twice yet.
     first = next((at - 1 for at, value in live if _is_complete(value)), inf)
     if past.steps[-1].doubts & ~Doubt.COARSE:
