@@ -158,10 +158,14 @@ class SnapshotReducer:
         return snapshot
 
     def _reset_for_new_cluster(self, stamp: Stamp) -> None:
-        """Forget the old cluster's controllers and brokers when another cluster replaces it, because epochs
-        restart at 1.
+        """Forget the old cluster's brokers and quorum epoch when another cluster replaces it.
+
+        The reports about the controller stay. A source may have sent the new cluster's before its ID, and does not
+        repeat a controller that has the same ID as the old one.
         """
-        self._controllers.clear()
+        report = self._controllers.get("quorum")
+        if report is not None and report.controller is not None:
+            self._controllers["quorum"] = replace(report, controller=replace(report.controller, epoch=None))
         self._brokers.keep_only(())
         self._candidates = {}
         self._observer.cluster_replaced(stamp)

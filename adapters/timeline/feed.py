@@ -5,8 +5,9 @@ the field.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
+from ktui.adapters.cluster.broker_shares import Shares
 from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
 from ktui.adapters.cluster.events import (
     AclsChanged,
@@ -17,7 +18,9 @@ from ktui.adapters.cluster.events import (
     SourceState,
     Stamp,
 )
+from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode
+from ktui.adapters.cluster.problems.replica_deficits import count_deficits
 from ktui.adapters.cluster.reducer_observer import ReducerObserver, TopicChangesBySource
 from ktui.adapters.cluster.source_states import SOURCE_PRIORITY, SourceStateStore
 from ktui.adapters.cluster.topics import TopicSettings
@@ -60,7 +63,7 @@ class TimelineFeed(ReducerObserver):
 
     def settle(self, snapshot: ClusterSnapshot) -> None:
         """Close healed incidents, report entries that are due, and publish the timeline's snapshot."""
-        self.timeline.settle(snapshot.shares if snapshot.is_loaded else {})
+        self.timeline.settle(_recoverable_shares(snapshot) if snapshot.is_loaded else {})
 
     def topics(
         self,
@@ -151,3 +154,13 @@ class TimelineFeed(ReducerObserver):
                 timeline.features_changed(event.stamp, event.levels)
             case Gap():
                 timeline.gap(event.stamp, event.reason)
+
+
+def _recoverable_shares(snapshot: ClusterSnapshot) -> Shares:
+    """Return the brokers' shares without the replicas that wait for another broker to bring a partition online."""
+    shares = dict(snapshot.shares)
+    for deficit, count in count_deficits(snapshot.topics).items():
+        if deficit.which is PartitionClass.OFFLINE:
+            for broker in shares.keys() & set(deficit.out).difference(deficit.last_in_sync):
+                shares[broker] = replace(shares[broker], replicas=shares[broker].replicas - count)
+    return shares

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from ktui.adapters.timeline.entries import EntryBatch, EntryCause, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
-from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.kinds import BROKER_DOWN_KINDS, EventKind
 from ktui.adapters.timeline.partition_changes import NO_CAUSES, PossibleCauses
 from ktui.aliases import method_aliases
 
@@ -109,8 +109,9 @@ class Incident:
             head = self.head.part.entry(0) if self.head is not None else None
             back = self.back.part.entry(0) if self.back is not None else None
             parts = tuple(item.part for item in self.held)
-            # Leaders drop a dead broker before its session expires, so an effect can be earlier than the cause.
-            first = min(part.at for part in parts)
+            # Leaders drop a dead broker before its session expires, but its outage has one time on every screen.
+            is_outage = head is not None and head.kind in BROKER_DOWN_KINDS
+            first = head.at if head is not None and is_outage else min(part.at for part in parts)
             self.frozen = EventGroup(
                 self.id, head, parts, dict(self.counts), first, self.last_at,
                 self.is_open, self.healed_at, back, self.dropped,

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 from heapq import merge
-from operator import attrgetter
+from math import inf
 from typing import Final
 from weakref import WeakKeyDictionary
 
@@ -22,7 +22,6 @@ ELECTION_GAP_S: Final = 10.0
 """The longest pause between leader changes that belong to one election."""
 _MAX_PER_GROUP: Final = 100
 _MAX_SCANNED_ENTRIES: Final = 100
-_START: Final = attrgetter("started_at")
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -47,7 +46,7 @@ _CACHE: Final[WeakKeyDictionary[EventGroup, tuple[Milestone, ...]]] = WeakKeyDic
 
 @lru_cache(maxsize=1)
 def with_milestones(timeline: TimelineSnapshot) -> Sequence[EventGroup]:
-    """Return the timeline's groups, oldest first, with each milestone inserted at its own time."""
+    """Return the timeline's groups, oldest first, with each milestone inserted where it was reported."""
     found: list[Milestone] = []
     for group in timeline.stories:
         if (broker := group.broker) is not None and len(group.parts) > 1:
@@ -55,8 +54,15 @@ def with_milestones(timeline: TimelineSnapshot) -> Sequence[EventGroup]:
                 _CACHE[group] = tuple(_milestones(group, broker))
             found += _CACHE[group]
     return (
-        tuple(merge(timeline.stories, sorted(found, key=_START), key=_START)) if found else timeline.stories
+        tuple(merge(timeline.stories, sorted(found, key=_sequence), key=_sequence))
+        if found
+        else timeline.stories
     )
+
+
+def _sequence(group: EventGroup) -> float:
+    """Return a group's place in the order of reporting, which a step of the wall clock cannot change."""
+    return min((part.seq for part in group.parts[:2] if part.seq is not None), default=inf)
 
 
 def _milestones(group: EventGroup, broker: int) -> Iterator[Milestone]:

@@ -8,6 +8,7 @@ import pytest
 
 from ktui.adapters.cluster.events import ClusterIdentified, ConfigsChanged, ControllerChanged
 from ktui.adapters.cluster.model import Controller, Mode
+from ktui.adapters.timeline.milestones import with_milestones
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
 
@@ -93,3 +94,44 @@ def test_another_cluster_at_the_same_address_is_told_and_nobody_misses_the_broke
     assert "gap" in scripted.lines()
     scripted.wait(10)
     assert not any(story.is_open for story in scripted.stories)
+
+
+def test_the_controller_of_a_new_cluster_survives_a_later_report_of_its_id() -> None:
+    scripted = ScriptedCluster(mode=Mode.ZOOKEEPER)
+    scripted.load(A)
+    scripted.tell(ControllerChanged(scripted.stamp(), Controller(2, None, "metadata")))
+    scripted.tell(ClusterIdentified(scripted.stamp(), "another id", None), scripted.brokers(1, 2, 3))
+    assert scripted.reducer.snapshot.controller.id == 2
+
+
+def test_an_outage_ends_when_only_partitions_that_wait_for_another_broker_remain() -> None:
+    scripted, pair = ScriptedCluster(), topic("a", partition(0, 1, replicas=(1, 2), isr=(1, 2)))
+    scripted.load(pair)
+    scripted.tell(scripted.brokers(2, 3), scripted.topics(without(pair, 1)))
+    scripted.wait(60)
+    scripted.tell(scripted.brokers(3), scripted.topics(without(without(pair, 1), 2)))
+    scripted.wait(60)
+    scripted.tell(scripted.brokers(1, 3))
+    assert {group.broker: group.is_open for group in scripted.stories} == {1: False, 2: True}
+
+
+def test_an_outage_has_the_time_at_which_the_broker_left() -> None:
+    scripted = ScriptedCluster()
+    scripted.load(A)
+    scripted.tell(scripted.topics(without(A, 2)))
+    scripted.wait(2)
+    scripted.tell(scripted.brokers(1, 3))
+    (group,) = scripted.stories
+    assert group.started_at == scripted.reducer.snapshot.broker(2).since
+
+
+def test_a_return_after_the_clock_was_set_back_is_listed_last() -> None:
+    scripted = ScriptedCluster()
+    scripted.load(A)
+    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    scripted.wait(60)
+    scripted.tell(scripted.topics(topic("new")))
+    scripted.now -= 3600
+    scripted.tell(scripted.brokers(1, 2, 3))
+    *groups, last = with_milestones(scripted.reducer.timeline.view)
+    assert (tuple(groups), last.head) == (scripted.stories, scripted.stories[0].back)

@@ -136,7 +136,7 @@ async def test_the_overview_shows_the_last_changes() -> None:
         assert running.line_with("Events")
         line = running.line_with("broker 2 left")
         assert line.split() == [
-            "13:55:10",
+            "≈13:55:10",
             "broker",
             "2",
             "left",

@@ -7,7 +7,13 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.actions.page_stack import Location, ScreenName
-from ktui.tui.text.events import describe_consequences, describe_outcome, event_group_title, event_group_tone
+from ktui.tui.text.events import (
+    OBSERVED,
+    describe_consequences,
+    describe_outcome,
+    event_group_title,
+    event_group_tone,
+)
 from ktui.tui.text.formats import rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink, is_internal
@@ -27,11 +33,14 @@ class _PanelEvent(NamedTuple):
     what: TextRun
     then: str
     opens: RowLink
+    sort_at: float
+    """The time that orders the event. It differs from `at` if the clock has since been set back."""
+    is_observed: bool = False
 
 
 def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the Events panel from the `rows` most recent events."""
-    events = sorted(_recent_events(facts, rows), key=lambda event: -int(event.at))[:rows]
+    events = sorted(_recent_events(facts, rows), key=lambda event: -int(event.sort_at))[:rows]
     since = facts.timeline.since
     notes = () if since is None else (TextRun(f"since {facts.times.short(since, facts.now)}", Tone.MUTED),)
     longest = max((text_width(event.what.text) for event in events if event.then), default=0)
@@ -48,21 +57,24 @@ def _recent_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
 
     Each of the three categories contributes at most `limit` events.
     """
-    for group in with_milestones(facts.timeline)[-limit:] if limit else ():
+    sort_at = facts.now
+    for group in reversed(with_milestones(facts.timeline)[-limit:] if limit else ()):
+        sort_at = min(sort_at, group.started_at)
         effects = ", ".join(
             part for part in (describe_consequences(group), describe_outcome(group, facts.now)) if part
         )
         label = TextRun(event_group_title(group), event_group_tone(group))
-        yield _PanelEvent(group.started_at, label, effects, RowLink(EVENTS, group.id))
+        yield _PanelEvent(
+            group.started_at, label, effects, RowLink(EVENTS, group.id), sort_at, group.is_observed
+        )
     for direction, phrase in (("stopped", "went idle"), ("began", "became active")):
         for change in recent_activity_changes(facts.rates, direction, facts.now)[:limit]:
             if is_internal(facts.snapshot.topics, change.topic):
                 continue
             before = f"was {rate(change.before)} msg/s" if change.before else ""
             label = TextRun(f"{safe(change.topic)} {phrase}")
-            yield _PanelEvent(
-                change.at, label, before, RowLink(Location(ScreenName.TOPIC, change.topic), direction)
-            )
+            link = RowLink(Location(ScreenName.TOPIC, change.topic), direction)
+            yield _PanelEvent(change.at, label, before, link, change.at)
 
 
 def _event_line(facts: OverviewFacts, event: _PanelEvent, title_width: int) -> Line:
@@ -70,8 +82,9 @@ def _event_line(facts: OverviewFacts, event: _PanelEvent, title_width: int) -> L
     label = event.what
     if event.then and text_width(label.text) < title_width:
         label = TextRun(fit(label.text, title_width), label.tone)
+    time = f"{OBSERVED if event.is_observed else ' '}{facts.times.short(event.at, facts.now)}"
     return (
-        TextRun(f"{facts.times.short(event.at, facts.now):<10}", Tone.MUTED),
+        TextRun(f"{time:<9} ", Tone.MUTED),
         label,
         TextRun(f"  {event.then}" if event.then else ""),
     )

@@ -239,4 +239,4 @@ def recent_activity_changes(rates: RatesSnapshot, which: str | None, now: float)
     `which` is `stopped` or `began`. Any other value gives an empty list.
     """
     changes = {"stopped": rates.stopped, "began": rates.began}.get(which or "", ())
-    return [change for change in changes if now - change.at < RECENT_S]
+    return [change for change in changes if abs(now - change.at) < RECENT_S]

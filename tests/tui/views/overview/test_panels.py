@@ -46,6 +46,7 @@ from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width, top_borde
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cell_width
 from tests.adapters.rates import samples
+from tests.adapters.timeline import scripted_cluster
 from tests.tui.builders import (
     GIB,
     NOW,
@@ -468,3 +469,14 @@ def test_the_time_in_which_ktui_was_suspended_is_charted_as_unknown(period_s: fl
 def test_the_title_of_the_brokers_panel_does_not_use_a_reason_as_the_controller() -> None:
     snapshot = replace(small(), controller=None, quorum=None, controller_reason="ktui cannot authenticate")
     assert plain(broker_panel(facts(snapshot), 80, 3).title).endswith("controller unknown")
+
+
+def test_events_keep_their_order_and_approximate_mark_when_the_clock_is_set_back() -> None:
+    scripted = scripted_cluster.ScriptedCluster()
+    scripted.load(scripted_cluster.topic("a"))
+    for name in ("earlier", "later"):
+        scripted.tell(scripted.topics(scripted_cluster.topic(name)))
+        scripted.now -= 3600
+    shown = replace(facts(small()), timeline=scripted.reducer.timeline.view, now=scripted.now + 3600)
+    rows = lines(event_panel(shown, 70, 6))
+    assert [(row[0], "later" in row) for row in rows] == [("≈", True), ("≈", False)]
