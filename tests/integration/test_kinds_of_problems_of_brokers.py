@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
@@ -23,6 +24,7 @@ from tests.integration.broker_by_hand import by_hand
 from tests.integration.watching import Watcher, watching_brokers
 from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
 from tests.support.figures import Report
+from tests.support.live import Live, is_whole
 from tests.support.network.strangers import Forwarder
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess, Webhook
@@ -152,8 +154,14 @@ def test_a_broker_with_an_empty_disk_and_a_new_address_is_reported(tmp_path: Pat
         watcher.wait("an ordinary restart is over")
         old = stored_directory_id(real.cluster, "broker-2")
 
-        real.cluster.replace_disk("broker-2", changes_port=True)
-        port = real.cluster.inject_fault(FaultAction.RESTART, "broker-2").nodes[1].port
+        with Live(replace(watcher.of, live_log=True)) as logged:
+            logged.wait(lambda snapshot: is_whole(snapshot) and "metadata-log" in snapshot.sources)
+            real.cluster.replace_disk("broker-2", changes_port=True)
+            port = real.cluster.inject_fault(FaultAction.RESTART, "broker-2").nodes[1].port
+            logged.wait(lambda _: "unclean-election:solo" in logged.feed.picture.problems.by_key)
+            logged.wait(
+                lambda _: [each.key for each in logged.feed.picture.problems.counted_problems] == [key]
+            )
 
         (problem,) = watcher.wait("the disk is empty", f"red {key}").counted_problems
         assert real.bounds("solo") == (0, 0)

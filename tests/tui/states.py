@@ -36,6 +36,7 @@ from tests.adapters.recordings.first_release import FIRST_RELEASE
 from tests.adapters.timeline import scripted_cluster
 from tests.tui.builders import (
     NOW,
+    SETTINGS,
     broker,
     kraft,
     partition,
@@ -294,7 +295,9 @@ def empty_cluster() -> State:
 def many_long_names() -> State:
     """A thousand topics with names of 200 characters, some of them under-replicated."""
     names = [f"{at:04d}.{LONG}"[:200] for at in range(1_000)]
-    model, short = topic("model", 3), topic("short", (partition(at, (1, 2, 3), (1, 3)) for at in range(3)))
+    # A leader without followers keeps the topics as problems of their own, whose titles have the long names.
+    alone = (partition(at, (1, 2, 3), (1,)) for at in range(3))
+    model, short = topic("model", 3), topic("short", alone, settings=replace(SETTINGS, min_isr=1))
     topics = [replace(short if at % 100 == 7 else model, name=name) for at, name in enumerate(names)]
     kept = DiskSizes(
         1, {name: 3 * 1024**3 * (at + 1) for at, name in enumerate(names)}, sizes({}).directories

@@ -163,7 +163,7 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.BROKER_MISSING: _broker_title("is missing"),
     ProblemKind.BROKER_FENCED: _broker_title("is fenced"),
     ProblemKind.BROKER_CUT_OFF: _broker_title("cannot reach the quorum"),
-    ProblemKind.BROKER_DISK_REPLACED: _broker_title("has a new, empty disk"),
+    ProblemKind.BROKER_DISK_REPLACED: _broker_title("has an empty disk"),
     ProblemKind.BROKER_FLAPPING: _broker_title("keeps dropping out"),
     ProblemKind.BROKER_CATCHING_UP: _broker_title("is catching up"),
     ProblemKind.BROKER_NOT_RESPONDING: _broker_title("is not responding"),

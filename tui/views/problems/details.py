@@ -14,6 +14,7 @@ from ktui.tui.lists.impact import PartitionImpact
 from ktui.tui.problems.descriptions import SEVERITY_TONE, problem_title
 from ktui.tui.problems.lines import HintLookup, impact_lines, next_step_line, problem_summary_lines
 from ktui.tui.text.formats import age, counted
+from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers.rows import address_and_rack
 from ktui.tui.views.detailed_table import heading
@@ -59,8 +60,10 @@ def detail_lines(
     impact = list(impact_lines(problem, snapshot, times, text_width))
     if damage.of and problem.kind is not ProblemKind.CLUSTER_UNREACHABLE:
         impact = [line for _, line in _loss_lines(damage, text_width)]
-        if problem.start_first is not None and problem.reason:
-            impact.append((TextRun(problem.reason, Tone.WARN),))
+        if problem.reason:
+            impact.append(
+                (TextRun(safe(problem.reason), Tone.MUTED if problem.start_first is None else Tone.WARN),)
+            )
     for line in (*impact, *affected_client_lines(problem, damage, users)):
         yield from _wrap_and_indent(line, text_width)
     if caused := [other for other in problems.problems if other.explained_by == problem.key]:

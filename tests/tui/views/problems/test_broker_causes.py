@@ -1,0 +1,28 @@
+"""The Problems screen explains a broker's fault beside the partitions that it affects."""
+
+from __future__ import annotations
+
+from ktui.adapters.cluster.model import _CUT_OFF, BrokerState, ReadFailure
+from tests.support.broker_faults import cluster, with_isr
+from tests.tui.builders import NOW
+from tests.tui.harness import console
+
+
+async def test_a_catch_up_is_one_row_with_its_progress_and_its_topics() -> None:
+    async with console(
+        cluster(with_isr("orders", (1, 2)), with_isr("payments", (1, 2)), with_isr("idle"))
+    ) as ui:
+        await ui.press("5")
+        assert "broker 3 is catching up" in ui.text
+        assert "2 of 3 replicas out of sync" in ui.text
+        assert "Causes 2 other problems" in ui.text
+
+
+async def test_a_cut_off_broker_names_the_config_to_check_and_is_no_read_failure() -> None:
+    faults = (ReadFailure(_CUT_OFF, "broker 3", "stale", NOW),)
+    async with console(
+        cluster(with_isr("orders", (1, 2)), states={3: BrokerState.FENCED}, faults=faults)
+    ) as ui:
+        await ui.press("5")
+        assert "controller.quorum.bootstrap.servers" in ui.text
+        assert _CUT_OFF not in ui.text
