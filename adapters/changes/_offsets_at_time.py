@@ -18,16 +18,20 @@ async def require_offsets_at_time(
     ranges: Mapping[TopicPartition, OffsetRange],
     at_ms: int,
     undone: str,
+    *,
+    deletes_earlier: bool = False,
 ) -> dict[TopicPartition, int]:
     """Return each partition's first offset at or after a time, or its end if it has no such record.
 
     Raises AdapterError. `undone` begins the message for a lookup that is inconclusive.
     """
     offsets = {key: log.end for key, log in ranges.items()}
-    filled = [key for key, log in ranges.items() if log.first < log.end]
+    filled = {key: log for key, log in ranges.items() if log.first < log.end}
+    lookup = TimeLookup.for_topics(client, topics)
+    find = lookup.find_including_tiered if deletes_earlier else lookup.find
     results: dict[TopicPartition, KnownResult]
     try:
-        results = all_values(await TimeLookup.for_topics(client, topics).find(filled, at_ms))
+        results = all_values(await find(filled, at_ms))
     except InconclusiveLookupError as error:
         code = ErrorCode.INVALID_TIMESTAMP
         raise RequestError(code, code.name, f"{undone}: {error}. Specify an offset instead.") from None

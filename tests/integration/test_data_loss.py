@@ -144,6 +144,24 @@ async def test_a_topic_in_remote_storage_does_not_look_empty(real: Real, tiered:
             assert previous < offset <= RECORDS
 
 
+def test_a_deletion_by_time_keeps_the_records_behind_a_partly_deleted_remote_segment(
+    real: Real, topic: str
+) -> None:
+    settings = {"remote.storage.enable": "true", "local.retention.ms": "1000"}
+    real.client.create(topic, assignment=[[1]], settings=settings)
+    producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "linger.ms": 1000})
+    for first, ages_h in ((0, (1, 48)), (2, (1, 1))):
+        for age_h in ages_h:
+            producer.produce(topic, b"x", timestamp=round(1000 * (time.time() - 3600 * age_h)))
+        assert producer.flush(SERVER_PATIENCE_S) == 0
+        (directory,) = real.cluster.status().data_dir.glob(f"data/**/{topic}-0")
+        segment = directory / f"{first:020}.log"
+        wait_until(lambda path=segment: not path.exists(), 3 * SERVER_PATIENCE_S, "the segment is tiered")
+    real.done("topic", "delete-records", topic, "--before-offset", "1", "--confirm", topic)
+    real.done("topic", "delete-records", topic, "--before", "1d", "--confirm", topic)
+    assert real.bounds(topic) == (2, 4)
+
+
 def test_only_turning_tiered_storage_off_deletes_the_remote_records(real: Real, tiered: str) -> None:
     change = ("config", "set", "--topic", tiered)
     assert "deleted" not in notes(real, *change, "remote.log.copy.disable=true", "local.retention.ms=-2")

@@ -283,7 +283,9 @@ async def _read_bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDe
     at_time: Mapping[TopicPartition, int] = {}
     if change.time_ms is not None:
         undone = f"{change.topic} was not changed"
-        at_time = await require_offsets_at_time(admin.client, [topic], ranges, change.time_ms, undone)
+        at_time = await require_offsets_at_time(
+            admin.client, [topic], ranges, change.time_ms, undone, deletes_earlier=True
+        )
     bounds: _Bounds = {}
     for key in sorted(ranges):
         first, end = ranges[key].first, ranges[key].end

@@ -60,7 +60,6 @@ from ktui.adapters.parsing.timestamps import future_time_warning, iso_utc
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
-"""The offset that ListOffsets returns for a timestamp after the last record."""
 _MAX_PLAN_LINES: Final = 200
 _UNDO: Final = "Restore the previous offsets with --to-offset. The plan and the audit log list those offsets."
 _HIDDEN_OFFSETS_WARNING: Final = (

@@ -9,7 +9,6 @@ from math import inf
 from typing import Final, NamedTuple, TypeAlias
 
 from ktui.adapters.client._time_lookup.results import (
-    InconclusiveLookupError,
     NoRecord,
     Search,
     TimeResult,
@@ -19,7 +18,7 @@ from ktui.adapters.client._time_lookup.scan import Scan, Scanner, unconfirmed
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap
-from ktui.adapters.client.reader import Fetcher, PartitionReader
+from ktui.adapters.client.reader import Fetcher, OffsetOutOfRangeError, PartitionReader
 from ktui.adapters.client.requests.offsets.search import search_offsets
 from ktui.adapters.client.requests.offsets.wire import EARLIEST_LOCAL, MAX_TIMESTAMP
 from ktui.adapters.client.types import (
@@ -32,7 +31,7 @@ from ktui.adapters.client.types import (
     TopicPartition,
 )
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
 from ktui.adapters.common.steps import Steps, run_steps, step_chunks
 
 MAX_OPTIONAL_SCANS: Final = 1_000
@@ -155,12 +154,40 @@ class TimeLookup:
             keys = await query.settle(keys, partial(self._result_without_lookup, query))
         if keys := await self._look_up(query, keys):
             keys = await self._compare_with_max_timestamps(query, keys)
-        if keys:
-            ranges = await self._read_ranges(query, keys)
-            await self._scan(query, await self._without_tiered(query, ranges))
-            if not self._is_exact:
-                await self._accept_older_records(query, ranges)
+        await self._check_records(query, keys)
+        # Retention or a purge may have moved a log's start during the scan.
+        overtaken = [key for key in keys if isinstance(query.results[key], OffsetOutOfRangeError)]
+        for key in overtaken:
+            del query.results[key]
+        await self._check_records(query, overtaken)
         return query.results
+
+    async def find_including_tiered(
+        self, ranges: Mapping[TopicPartition, OffsetRange], at_ms: int
+    ) -> dict[TopicPartition, TimeResult]:
+        """Return what `find` does, after checking the records in tiered storage that a result passes over.
+
+        A partly deleted remote segment hides the later ones in the same way, and the broker then returns the
+        result of its local log. Checking that reads remote storage, which is justified before a deletion.
+        """
+        results, scans = await self.find(ranges, at_ms), []
+        trimmed = [
+            key for key, log in ranges.items() if log.first and not isinstance(results[key], AdapterError)
+        ]
+        for key, local in (await self._send(trimmed, EARLIEST_LOCAL)).items():
+            if isinstance(local, OffsetAndTimestamp):
+                first, result = ranges[key].first, results[key]
+                if first < local.offset and (
+                    not isinstance(result, OffsetAndTimestamp) or result.offset >= local.offset
+                ):
+                    scans.append(Scan(key, max(0, at_ms), first, local.offset, probe_limit=local.offset))
+            elif local is not None and not isinstance(local, NotSupportedError):
+                results[key] = local
+        assert self._scanner is not None
+        await self._scanner.run(scans)
+        return results | {
+            scan.key: scan.result for scan in scans if scan.result and scan.result is not NoRecord.SCANNED
+        }
 
     def is_settled(self, key: TopicPartition, at_ms: int) -> bool:
         """Return whether `find` needs no request for this partition and time."""
@@ -219,6 +246,14 @@ class TimeLookup:
 
         await run_steps(set_limits())
 
+    async def _check_records(self, query: _Query, keys: Sequence[TopicPartition]) -> None:
+        """Give a result to each partition whose -1 is still unexplained."""
+        if keys:
+            ranges = await self._read_ranges(query, keys)
+            await self._scan(query, await self._without_tiered(query, ranges))
+            if not self._is_exact:
+                await self._accept_older_records(query, ranges)
+
     async def _read_ranges(
         self, query: _Query, keys: Sequence[TopicPartition]
     ) -> dict[TopicPartition, OffsetRange]:
@@ -260,7 +295,7 @@ class TimeLookup:
         def decide(key: TopicPartition) -> TimeResult | None:
             has_room = self._is_exact or key in self._scanned or len(self._scanned) < MAX_OPTIONAL_SCANS
             if self._scanner is None or not has_room:
-                return unconfirmed(key, "the records were not read to check that")
+                return unconfirmed(key, "no records were read")
             self._scanned.add(key)
             scan = Scan(key, query.time_of(key), ranges[key].first, ranges[key].end)
             if (newest := self._newest.get(key)) is not None and newest.timestamp_ms < scan.at_ms:
@@ -284,14 +319,18 @@ class TimeLookup:
         doubtful = [
             key
             for key in keys
-            if type(query.results[key]) is InconclusiveLookupError
+            if isinstance(result := query.results[key], AdapterError)
+            and not isinstance(result, UntimedRecordsError | NoResponseError)
             and isinstance(self._max_timestamps.get(key), AdapterError)
         ]
         await self._look_up(_Query(0), [key for key in doubtful if key not in self._newest])
 
         def decide(key: TopicPartition) -> TimeResult | None:
-            newest = self._newest.get(key)
-            return NoRecord.OLDER_RECORD if newest and newest.timestamp_ms < query.time_of(key) else None
+            newest, at_ms = self._newest.get(key), query.time_of(key)
+            if newest is None or newest.timestamp_ms >= at_ms:
+                return None
+            self._limits[key] = _Limit(at_ms - 1, NoRecord.OLDER_RECORD)
+            return NoRecord.OLDER_RECORD
 
         await query.settle(doubtful, decide)
 

@@ -42,7 +42,7 @@ class UntimedRecordsError(InconclusiveLookupError):
     """The records have no timestamps, so a lookup by time never finds them."""
 
     def __init__(self, partition: TopicPartition) -> None:
-        super().__init__(partition, "the records have no timestamps")
+        super().__init__(partition, "its last records have no timestamps")
 
 
 KnownResult: TypeAlias = OffsetAndTimestamp | NoRecord

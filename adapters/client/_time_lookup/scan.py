@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from math import inf
 from typing import Final
 
 from ktui.adapters.client._time_lookup.results import (
@@ -19,7 +20,8 @@ from ktui.adapters.client._time_lookup.results import (
     UntimedRecordsError,
 )
 from ktui.adapters.client.batches.record_batch import RecordBatch
-from ktui.adapters.client.reader import Fetcher, RecordSet
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.reader import Fetcher, OffsetOutOfRangeError, RecordSet
 from ktui.adapters.client.types import OffsetAndTimestamp, TopicPartition
 from ktui.adapters.common.errors import AdapterError, ProtocolError
 from ktui.adapters.common.steps import Steps, coalesce_steps, run_steps
@@ -39,6 +41,8 @@ class Scan:
     at_ms: int
     position: int
     stop: int
+    probe_limit: float = inf
+    """The offset from which a record that a probe finds proves nothing about the records before it."""
     older_ms: int = -1
     """The largest timestamp before `position`."""
     last_ms: int | None = None
@@ -61,7 +65,7 @@ class Scan:
 
     def add_probe(self, record: OffsetAndTimestamp | None) -> None:
         """Apply the result of looking up `probe_ms`."""
-        if record is None:
+        if record is None or record.offset >= self.probe_limit:
             self.failed_probe_ms = self.probe_ms
         elif record.timestamp_ms >= self.at_ms:
             self.result = record
@@ -146,16 +150,16 @@ class Scanner:
             fetch_bytes = min(2 * fetch_bytes, _MAX_FETCH_BYTES)
             for scan in active:
                 if scan.result is None and scan.reads >= MAX_READS:
-                    _give_up(scan, "there are too many records to check")
+                    _give_up(scan, "too many records to read")
 
     async def _read(self, scans: Mapping[TopicPartition, Scan], fetch_bytes: int) -> None:
         reads = sum(map(_read_count, scans.values()))
-        reason = "there are too many records to check"
+        reason = "too many records to read"
         if self._bytes_left > 0:
             offsets = {key: scan.next_fetch for key, scan in scans.items()}
             fetched = await self._fetcher.fetch(offsets, fetch_bytes, _RESPONSE_BYTES)
             await run_steps(coalesce_steps(self._add_records(scans, fetched)))
-            reason = "it returned no records to check"
+            reason = "a fetch returned no records"
         if sum(map(_read_count, scans.values())) == reads:
             for scan in scans.values():
                 if scan.result is None:
@@ -168,7 +172,7 @@ class Scanner:
             scan = scans[key]
             try:
                 if isinstance(records, AdapterError):
-                    _give_up(scan, f"the records cannot be read to check that ({records})")
+                    scan.result = records if _is_transient(records) else unconfirmed(key, str(records))
                 elif records.next_offset > records.offset:
                     self._bytes_left -= records.header.end - records.header.start
                     scan.add_records(records)
@@ -191,6 +195,13 @@ class Scanner:
                 scan.add_probe(found[scan.key[0]].get(scan.key[1]))
 
 
+def _is_transient(error: AdapterError) -> bool:
+    """Return whether a failed fetch is worth another lookup, because a quota, leader or log start has changed."""
+    return isinstance(error, OffsetOutOfRangeError | ThrottledError) or (
+        error.is_retriable and not isinstance(error, ProtocolError)
+    )
+
+
 def _read_count(scan: Scan) -> int:
     return scan.reads
 
@@ -201,4 +212,4 @@ def _give_up(scan: Scan, reason: str) -> None:
 
 def unconfirmed(partition: TopicPartition, reason: str) -> InconclusiveLookupError:
     """Return the error for a -1 from ListOffsets that could be neither confirmed nor refuted."""
-    return InconclusiveLookupError(partition, f"the broker may have missed later records, and {reason}")
+    return InconclusiveLookupError(partition, f"the broker's result could not be verified ({reason})")

@@ -121,8 +121,13 @@ class FakePartition:
         ]
 
     def search(self, at_ms: int) -> tuple[int, int] | None:
-        """Search as a broker does: only in the first segment whose largest timestamp is late enough."""
-        for _, group in groupby(self.batches, lambda one: bisect(self.segment_starts, one.offsets.start)):
+        """Search as a broker does: in one segment of tiered storage, and then in one on the disk."""
+        remote = [one for one in self.batches if one.offsets.stop <= self.local_start]
+        return self._search(remote, at_ms) or self._search(self.batches[len(remote) :], at_ms)
+
+    def _search(self, batches: Sequence[StoredBatch], at_ms: int) -> tuple[int, int] | None:
+        """Search only the first segment whose largest timestamp is late enough."""
+        for _, group in groupby(batches, lambda one: bisect(self.segment_starts, one.offsets.start)):
             segment = list(group)
             if max(one.max_timestamp for one in segment) >= at_ms:
                 return next((record for record in self.records(segment) if record[1] >= at_ms), None)

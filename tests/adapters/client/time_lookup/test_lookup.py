@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 from functools import partial
+from typing import Any
 
 import pytest
 
@@ -19,7 +20,9 @@ from ktui.adapters.client._time_lookup.scan import MAX_READS
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
+from ktui.adapters.client.types import OffsetRange
 from ktui.adapters.common.errors import ConnectionLostError
 from tests.support.clusters.log_cluster import FakePartition, LogCluster
 
@@ -207,3 +210,49 @@ async def test_a_failed_leader_fails_only_its_partitions(cluster: LogCluster) ->
     results = await new_lookup(cluster).find([KEY, ("orders", 1)], 900)
     assert isinstance(results[KEY], ConnectionLostError)
     assert isinstance(results["orders", 1], NoRecord)
+
+
+@pytest.mark.parametrize(
+    ("deleted_ms", "local"), [(600, []), (600, [50]), (600, [900]), (90, []), (90, [900])]
+)
+async def test_a_partly_deleted_remote_segment_hides_no_records(deleted_ms: int, local: list[int]) -> None:
+    cluster = cluster_of("3.9")
+    (log,) = cluster.create("orders")
+    for timestamps in (
+        [deleted_ms, 100],
+        [deleted_ms + 100, deleted_ms + 200],
+        *([at_ms] for at_ms in local),
+    ):
+        log.append_at(*timestamps)
+        log.roll()
+    log.log_start, log.local_start, log.remote_read_s = 1, 4, 0
+    results = await new_lookup(cluster).find_including_tiered({KEY: OffsetRange(1, log.high_watermark)}, 500)
+    expected = next((record for record in log.records() if record[1] >= 500), None)
+    assert (None if isinstance(results[KEY], NoRecord) else results[KEY]) == expected
+
+
+async def test_a_scan_follows_a_log_start_that_moves(cluster: LogCluster) -> None:
+    log = purged(cluster)
+    log.append_at(500)
+    fetch = cluster.respond
+
+    async def purge_before_the_second_fetch(*args: Any) -> Any:
+        log.log_start = 4 if cluster.fetches else 2
+        return await fetch(*args)
+
+    cluster.respond = purge_before_the_second_fetch
+    assert await find(new_lookup(cluster), 50) == (4, 500)
+
+
+async def test_a_throttled_scan_can_be_retried(cluster: LogCluster) -> None:
+    purged(cluster)
+    cluster.throttle(60)
+    assert isinstance(await find(new_lookup(cluster), 50), ThrottledError)
+
+
+async def test_weak_evidence_is_gathered_once() -> None:
+    cluster = cluster_of("2.8")
+    cluster.create("orders")[0].append_at(100)
+    lookup = lookup_without_fetches(cluster)
+    assert [await find(lookup, at_ms) for at_ms in (800, 900)] == [NoRecord.OLDER_RECORD] * 2
+    assert cluster.lookups == [800, 0]
