@@ -2,22 +2,24 @@
 
 A command is one long-running process, started without a shell. For each line of base64 on its standard input, it
 writes one line: JSON, or an empty line if it cannot decode the data. Responses carry no ID, so one surplus line would
-shift all later ones. Output is therefore used only after `DecoderProcess._check_alignment` has passed.
+shift all later ones. Output is therefore used only after `_Child.check_alignment` has passed.
 """
 
 from __future__ import annotations
 
 import atexit
+import fcntl
 import json
 import os
 import selectors
 import signal
 import subprocess
+import termios
 import threading
 import time
 from base64 import b64encode
 from collections import OrderedDict
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import PurePath
 from typing import Final
@@ -33,6 +35,9 @@ UNDECODED: Final = ""
 """The output for data that the command did not turn into JSON."""
 _RESTART_AFTER_S: Final = 15.0
 _EXIT_WAIT_S: Final = 1.0
+_POLL_S: Final = 0.001
+_MIN_SURPLUS_WAIT_S: Final = 0.02
+_MAX_SURPLUS_WAIT_S: Final = 1.0
 _MAX_CACHED_BYTES: Final = 3 * MAX_WHOLE_BYTES
 _ENTRY_OVERHEAD: Final = 300
 _PIPE_BYTES: Final = 1 << 16
@@ -49,14 +54,13 @@ class DecoderProcess:
 
     def __init__(self, command: DecoderCommand) -> None:
         self._command = command
-        self._process: subprocess.Popen[bytes] | None = None
+        self._child: _Child | None = None
         self._lock = threading.Lock()
         self._outputs: OrderedDict[bytes, str] = OrderedDict()
         self._cached_bytes = 0
         self._stderr = b""
         self._failure = ""
         self._restart_at = 0.0
-        self._is_output_repeatable = True
 
     def cached(self, data: bytes) -> str | None:
         """Return the output for the data if it is known, without waiting."""
@@ -75,97 +79,144 @@ class DecoderProcess:
         return self._decode_batch([data])[data]
 
     def _decode_batch(self, batch: Iterable[bytes]) -> dict[bytes, str | None]:
-        """Decode like `decode`. A failure discards all new output, because it may belong to other data."""
+        """Decode like `decode`. If the command fails on a value, only the values before it have output."""
         with self._lock:
             known = {data: self._outputs.get(data) for data in batch}
             missing = [data for data, output in known.items() if output is None]
             if not missing or time.monotonic() < self._restart_at:
                 return known
+            outputs: dict[bytes, str] = {}
             try:
-                process = self._process or self._start()
-                outputs = {data: self._request(process, data) for data in missing}
-                self._check_alignment(process, missing[0], outputs[missing[0]])
+                self._run(missing, outputs)
             except (DecoderCommandError, OSError) as error:
-                self._failure, self._restart_at = str(error), time.monotonic() + _RESTART_AFTER_S
+                self._stderr = self._child.stderr if self._child else b""
                 self.stop()
-                return known
+                outputs = self._salvage(missing[: min(len(outputs), len(missing) - 1)])
+                self._failure, self._restart_at = str(error), time.monotonic() + _RESTART_AFTER_S
             for data, output in outputs.items():
                 self._remember(data, output)
             return known | outputs
 
-    def _request(self, process: subprocess.Popen[bytes], data: bytes) -> str:
-        return _parse_response(self._exchange(process, b64encode(data) + b"\n"))
+    def _run(self, batch: Sequence[bytes], outputs: dict[bytes, str]) -> None:
+        """Add each response to `outputs`, which may be shifted if this raises DecoderCommandError or OSError."""
+        if (child := self._child) is None:
+            child = self._child = _Child(self._command)
+            atexit.register(self.stop)
+        for data in batch:
+            outputs[data] = _parse_response(child.exchange(b64encode(data) + b"\n"))
+        child.check_alignment(outputs)
 
-    def _check_alignment(self, process: subprocess.Popen[bytes], data: bytes, output: str) -> None:
-        """Repeat an earlier request. Raises DecoderCommandError if responses lag behind their requests."""
-        if self._is_output_repeatable and self._request(process, data) == output:
-            return
-        # Either the real response is still to come, or the output varies, for example with the current time.
-        assert process.stdout is not None
-        with selectors.DefaultSelector() as selector:
-            selector.register(process.stdout, selectors.EVENT_READ)
-            has_output = selector.select(RESPONSE_TIMEOUT_S if self._is_output_repeatable else 0)
-        if has_output:
-            _read_output(process, process.stdout.fileno(), is_request_sent=False)
-            raise DecoderCommandError(_SURPLUS_LINE)
-        self._is_output_repeatable = False
+    def _salvage(self, batch: Sequence[bytes]) -> dict[bytes, str]:
+        """Decode the values before a failure again, because the failed process cannot confirm their alignment."""
+        outputs: dict[bytes, str] = {}
+        try:
+            if batch:
+                self._run(batch, outputs)
+        except (DecoderCommandError, OSError):
+            self.stop()
+            return {}
+        return outputs
 
     def stop(self) -> None:
         """End the process and its children."""
-        process, self._process = self._process, None
-        if process is not None:
+        child, self._child = self._child, None
+        if child is not None:
             atexit.unregister(self.stop)
-            with process, suppress(ProcessLookupError, PermissionError):
-                os.killpg(process.pid, signal.SIGKILL)
-
-    def _start(self) -> subprocess.Popen[bytes]:
-        self._stderr, pipe = b"", subprocess.PIPE
-        try:
-            self._process = subprocess.Popen(
-                self._command.argv, stdin=pipe, stdout=pipe, stderr=pipe, bufsize=0,
-                cwd=self._command.directory, start_new_session=True,
-            )  # fmt: skip
-        except (OSError, ValueError) as error:
-            raise DecoderCommandError(f"could not be started: {getattr(error, 'strerror', error)}") from None
-        atexit.register(self.stop)
-        return self._process
-
-    def _exchange(self, process: subprocess.Popen[bytes], request: bytes) -> bytearray:
-        """Send one line and read one line. All pipes are served together, so that none can fill up and block."""
-        stdin, stdout, stderr = (
-            pipe.fileno() for pipe in (process.stdin, process.stdout, process.stderr) if pipe is not None
-        )
-        os.set_blocking(stdin, False)
-        unsent, line, deadline = memoryview(request), bytearray(), time.monotonic() + RESPONSE_TIMEOUT_S
-        with selectors.DefaultSelector() as selector:
-            selector.register(stdin, selectors.EVENT_WRITE)
-            selector.register(stdout, selectors.EVENT_READ)
-            selector.register(stderr, selectors.EVENT_READ)
-            while not line.endswith(b"\n"):
-                if (remaining_s := deadline - time.monotonic()) <= 0:
-                    raise DecoderCommandError(
-                        f"did not respond within {RESPONSE_TIMEOUT_S:g}s; it must flush one line per record"
-                    )
-                ready = {key.fd for key, _ in selector.select(remaining_s)}
-                if stderr in ready:
-                    if not (chunk := os.read(stderr, _PIPE_BYTES)):
-                        selector.unregister(stderr)
-                    self._stderr = (self._stderr + chunk)[-_MAX_STDERR_BYTES:]
-                if stdout in ready:
-                    line += _read_output(process, stdout, is_request_sent=not unsent)
-                    if len(line) > MAX_WHOLE_BYTES:
-                        raise DecoderCommandError(
-                            f"wrote a line of more than {format_limit(MAX_WHOLE_BYTES)}"
-                        )
-                if stdin in ready and not (unsent := _write_some(stdin, unsent)):
-                    selector.unregister(stdin)
-        return line
+            child.kill()
 
     def _remember(self, data: bytes, output: str) -> None:
         self._outputs[data] = output
         self._cached_bytes += len(data) + len(output) + _ENTRY_OVERHEAD
         while self._cached_bytes > _MAX_CACHED_BYTES:
             self._cached_bytes -= sum(map(len, self._outputs.popitem(last=False))) + _ENTRY_OVERHEAD
+
+
+class _Child:
+    """One run of a decoder command, and its pipes."""
+
+    def __init__(self, command: DecoderCommand) -> None:
+        self.stderr = b""
+        # The reading end stays open here, because on macOS only that end reports how much is unread.
+        self._unread, self._stdin = os.pipe()
+        os.set_blocking(self._stdin, False)
+        try:
+            self._process = subprocess.Popen(
+                command.argv, stdin=self._unread, stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0,
+                cwd=command.directory, start_new_session=True,
+            )  # fmt: skip
+        except (OSError, ValueError) as error:
+            self._close_stdin()
+            raise DecoderCommandError(f"could not be started: {getattr(error, 'strerror', error)}") from None
+
+    def kill(self) -> None:
+        with self._process, suppress(ProcessLookupError, PermissionError):
+            os.killpg(self._process.pid, signal.SIGKILL)
+        self._close_stdin()
+
+    def _close_stdin(self) -> None:
+        os.close(self._unread)
+        os.close(self._stdin)
+
+    def check_alignment(self, outputs: dict[bytes, str]) -> None:
+        """Repeat one request in two parts. Raises DecoderCommandError if a surplus line is outstanding.
+
+        A command that reads the first part has finished all earlier requests, so any output by then is surplus.
+        That proves nothing if the command reads ahead, as `docker run -i` does, so the responses are also compared.
+        """
+        data = max(reversed(outputs), key=lambda data: (bool(data), outputs[data] != UNDECODED))
+        self.exchange(
+            b"", silence_s=0
+        )  # Otherwise one read could take the last request together with this one.
+        self.exchange(b64encode(data), silence_s=0)
+        sent_at = time.monotonic()
+        if _parse_response(self.exchange(b"\n")) != outputs[data]:
+            # Either the real response is still to come, or the output varies, for example with the current time.
+            wait_s = _MIN_SURPLUS_WAIT_S + 3 * (time.monotonic() - sent_at)
+            self.exchange(b"", silence_s=min(wait_s, _MAX_SURPLUS_WAIT_S))
+
+    def exchange(self, request: bytes, *, silence_s: float | None = None) -> bytearray:
+        """Send bytes and read one line. All pipes are served together, so that none can fill up and block.
+
+        With `silence_s`, no line may arrive for that long, nor before the command has read all of its input.
+        """
+        stdout, stderr = (pipe.fileno() for pipe in (self._process.stdout, self._process.stderr) if pipe)
+        unsent, line, started_at = memoryview(request), bytearray(), time.monotonic()
+        is_response_due, is_done = silence_s is None, False
+        with selectors.DefaultSelector() as selector:
+            selector.register(self._stdin, selectors.EVENT_WRITE)
+            selector.register(stdout, selectors.EVENT_READ)
+            selector.register(stderr, selectors.EVENT_READ)
+            while not (is_done or line.endswith(b"\n")):
+                elapsed_s = time.monotonic() - started_at
+                if (remaining_s := RESPONSE_TIMEOUT_S + (silence_s or 0) - elapsed_s) <= 0:
+                    raise DecoderCommandError(
+                        f"did not respond within {RESPONSE_TIMEOUT_S:g}s; it must flush one line per record"
+                    )
+                if silence_s is not None:
+                    is_done = elapsed_s >= silence_s and not unsent and _is_empty(self._unread)
+                    remaining_s = 0 if is_done else _POLL_S
+                ready = {key.fd for key, _ in selector.select(remaining_s)}
+                if stderr in ready:
+                    if not (chunk := os.read(stderr, _PIPE_BYTES)):
+                        selector.unregister(stderr)
+                    self.stderr = (self.stderr + chunk)[-_MAX_STDERR_BYTES:]
+                if stdout in ready:
+                    line += _read_output(
+                        self._process, stdout, is_request_sent=is_response_due and not unsent
+                    )
+                    if len(line) > MAX_WHOLE_BYTES:
+                        raise DecoderCommandError(
+                            f"wrote a line of more than {format_limit(MAX_WHOLE_BYTES)}"
+                        )
+                if self._stdin in ready and not (
+                    unsent := unsent[os.write(self._stdin, unsent[:_PIPE_BYTES]) :]
+                ):
+                    selector.unregister(self._stdin)
+        return line
+
+
+def _is_empty(pipe: int) -> bool:
+    return not any(fcntl.ioctl(pipe, termios.FIONREAD, bytes(4)))
 
 
 def _parse_response(line: bytearray) -> str:
@@ -179,14 +230,6 @@ def _parse_response(line: bytearray) -> str:
     except (ValueError, RecursionError):  # The JSON contains NaN, or is nested too deeply.
         return UNDECODED
     return output
-
-
-def _write_some(pipe: int, data: memoryview) -> memoryview:
-    """Write what fits, and return the rest. If the process has exited, reading its output reports that."""
-    try:
-        return data[os.write(pipe, data[:_PIPE_BYTES]) :]
-    except BrokenPipeError:
-        return data[:0]
 
 
 def _read_output(process: subprocess.Popen[bytes], pipe: int, *, is_request_sent: bool) -> bytes:

@@ -115,13 +115,69 @@ async def test_a_json_log_line_fails_the_batch_instead_of_shifting_values(
     assert shown == [{"n": n} for n in range(count)]
 
 
-async def test_output_that_varies_between_calls_is_accepted(
+async def test_output_that_varies_between_calls_is_accepted_without_waiting_for_the_timeout(
     profile: Profile, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(command, "RESPONSE_TIMEOUT_S", 2.0)
+    monkeypatch.setattr(command, "RESPONSE_TIMEOUT_S", 3600.0)
     script = "import sys\nfor number, _ in enumerate(sys.stdin): print([number], flush=True)"
     decoder = create_decoder(profile(script))
     for records in ([record(0, value=b"a")], [record(1, value=b"b")]):
         await decoder.prepare(records)
         assert decoder.command_error is None
         assert decoder.read_part(records[0], RecordPart.VALUE).form is TextForm.COMMAND
+
+
+LOOP = """
+import base64, json, sys, time
+def log(): print(json.dumps(dict(level="info")), flush=True); time.sleep(0.03)
+for number, line in enumerate({lines}):
+    text = base64.b64decode(line).decode()
+    {body}
+"""
+READ_AHEAD = """
+import queue, sys, threading
+lines = queue.Queue()
+threading.Thread(target=lambda: [lines.put(line) for line in sys.stdin], daemon=True).start()
+"""
+
+
+def decode_batches(target: ConnectionConfig, *batches: str) -> tuple[list[str | None], str | None]:
+    """Decode each character as a value. Return the outputs of the last batch, and the failure."""
+    process = command.shared_process(target.decoder_commands[0])
+    outputs = [process._decode_batch(map(str.encode, batch)) for batch in batches]
+    return list(outputs[-1].values()), process.failure(quotes_stderr=True)
+
+
+@pytest.mark.parametrize("reads_ahead", [False, True])
+@pytest.mark.parametrize(
+    ("values", "logs"), [("x12y", "number == 1"), ("1xy", "number == 0"), ("12", "True")]
+)
+def test_equal_outputs_do_not_hide_a_log_line(
+    profile: Profile, values: str, logs: str, reads_ahead: bool
+) -> None:
+    body = f"{logs} and log(); time.sleep(0.03); print(text if text.isdigit() else '', flush=True)"
+    lines = "iter(lines.get, None)" if reads_ahead else "sys.stdin"
+    outputs, failure = decode_batches(
+        profile(READ_AHEAD * reads_ahead + LOOP.format(lines=lines, body=body)), values
+    )
+    assert "more than one line" in str(failure)
+    assert all(output in (None, value.strip("xy")) for value, output in zip(values, outputs, strict=True))
+
+
+def test_a_log_line_is_detected_after_the_output_has_varied(profile: Profile) -> None:
+    body = "text == '2' and log(); time.sleep(0.03); print([int(text), number], flush=True)"
+    outputs, failure = decode_batches(profile(LOOP.format(lines="sys.stdin", body=body)), "0", "1234")
+    assert "more than one line" in str(failure)
+    assert all(output is None or json.loads(output)[0] == n for n, output in enumerate(outputs, 1))
+
+
+def test_a_crash_keeps_the_values_before_it(profile: Profile) -> None:
+    script = LOOP.format(lines="sys.stdin", body="print(int(text), flush=True)")
+    outputs, failure = decode_batches(profile(script), "12x3")
+    assert outputs == ["1", "2", None, None]
+    assert "status 1 (ValueError" in str(failure)
+
+
+def test_a_crash_does_not_keep_shifted_values(profile: Profile) -> None:
+    script = LOOP.format(lines="sys.stdin", body="number or log(); print(int(text), flush=True)")
+    assert decode_batches(profile(script), "1x2")[0] == [None, None, None]
