@@ -36,14 +36,21 @@ class SelectedRecord(Resource):
 def tail_filter(text: str) -> str:
     """Convert the text after a topic name to a record filter.
 
-    A single word becomes a key filter, unless it is a filter itself. Any other text is in the filter syntax of `/`.
+    A single word becomes a key filter, unless it is a filter or a mistyped comparison, such as `size>1MB`. Any other
+    text is in the filter syntax of `/`.
     """
-    from ktui.adapters.records.filters._key_words import is_valid_filter, key_filter_for
+    from ktui.adapters.records.filters._key_words import is_comparison, key_filter_for
+    from ktui.adapters.records.filters.parser import parse_filter
 
     bare = text.strip()
     is_plain = re.fullmatch(r"[^\s=~*^!<>\"'.(:][^\s=~*^!<>\"'(]*", bare) is not None
     written = f"key={bare}" if is_plain and bare != "tombstone" else bare
-    return written if is_valid_filter(written) else key_filter_for(bare) or written
+    try:
+        parse_filter(written, now_ms=0)
+    except ValueError:
+        if not is_comparison(bare):
+            return key_filter_for(bare) or written
+    return written
 
 
 def _parse_tail_location(text: str) -> Location:

@@ -5,11 +5,10 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui.adapters.records.filters.parser import parse_filter
-
 _EXPLICIT_FILTER: Final = re.compile(
     r"""(?i)[!(]*(?:\$?\.|["']|headers?\.|(?:key(?::\w+)?|value|partition|time|trace:id)[=~*^!<>])|!|tombstone$"""
 )
+_COMPARISON: Final = re.compile(r"[!(]*[^\W\d][\w.\[\]-]*(?:[=!*^<>]?=|!?~|[<>])[^=]")
 
 
 def key_filter_for(word: str) -> str | None:
@@ -20,10 +19,6 @@ def key_filter_for(word: str) -> str | None:
     return f'key="{escaped}"'
 
 
-def is_valid_filter(text: str) -> bool:
-    """Return whether the text parses as a filter."""
-    try:
-        parse_filter(text, now_ms=0)
-    except ValueError:
-        return False
-    return True
+def is_comparison(word: str) -> bool:
+    """Return whether a word has a field name, an operator and an operand, so that it may be a mistyped filter."""
+    return _COMPARISON.match(word) is not None

@@ -32,6 +32,7 @@ from datetime import UTC, tzinfo
 from typing import Final
 
 from ktui.adapters.records.filters import conditions as c
+from ktui.adapters.records.filters._key_words import is_comparison, key_filter_for
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
 from ktui.adapters.records.filters.operands import compile_regex, parse_partition_list
 from ktui.adapters.records.filters.scanner import FilterScanner
@@ -54,7 +55,12 @@ def parse_filter(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Filter:
 
     Relative times such as `-5m` count from `now_ms`, and times without a zone are in `zone`.
     """
-    result = _FilterParser(text, TimeContext(now_ms, zone)).parse_all()
+    try:
+        result = _FilterParser(text, TimeContext(now_ms, zone)).parse_all()
+    except ValueError as error:
+        if is_comparison(word := text.strip()) and (key_filter := key_filter_for(word)):
+            error.args = (f"{error}; for a key, write {key_filter}",)
+        raise
     if result.contradiction is not None:
         raise ValueError(result.contradiction)
     return Filter(result.conditions, result.partitions, text.strip())

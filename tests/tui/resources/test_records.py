@@ -35,3 +35,19 @@ async def test_a_key_that_reads_as_a_missing_field_gets_a_working_suggestion(val
 async def test_a_field_that_exists_gets_no_key_suggestion() -> None:
     run = await search("acct=7", [record(0, value=b'{"acct": 8}')])
     assert not any("key=" in hint for hint in run.view().hints)
+
+
+@pytest.mark.parametrize(
+    ("text", "advice"),
+    [
+        ("offset>100", "--from"),
+        ("timestamp>1h", "time>="),
+        ("size>1MB", "expected a number"),
+        ("status=PAID,NEW", "quoted string"),
+        ("name~(a", "regular expression"),
+    ],
+)
+def test_a_mistyped_comparison_keeps_its_error_and_suggests_the_key_filter(text: str, advice: str) -> None:
+    with pytest.raises(ValueError, match=advice) as raised:
+        parse_filter(tail_filter(text), 0)
+    assert parse_filter(str(raised.value).rpartition(" ")[2], 0).exact_key == text.encode()
