@@ -12,7 +12,11 @@ _FORMULA_PREFIXES: Final = ("=", "+", "-", "@", "\t", "\r", "\n")
 _NUMBER: Final = re.compile(r"[+-](?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?")
 """Decimals, Protobuf's 64-bit integers, keys and configs are text, but must still add up."""
 _NEEDS_QUOTES: Final = frozenset(',;\t"\r\n')
-"""Spreadsheets may also split at semicolons and tabs, which could start a formula in the middle of a cell."""
+"""Quotes keep a cell whole in a spreadsheet that splits at semicolons and tabs as well as at commas.
+
+A reader that does not split at commas ignores these quotes. Guarding against that would mean changing the middle of
+values, such as each line of a YAML list.
+"""
 
 
 def csv_lines(titles: Iterable[str], rows: Iterable[Iterable[object]]) -> Iterator[str]:

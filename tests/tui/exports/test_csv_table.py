@@ -37,7 +37,7 @@ def test_a_formula_after_a_tab_or_line_break_gets_a_prefix(space: str) -> None:
     assert csv_line([f"{space}=1+1"]) == f'"\'{space}=1+1"'
 
 
-@pytest.mark.parametrize("separator", [";", "\t"])
-def test_other_separators_do_not_start_a_formula_cell(separator: str) -> None:
+@pytest.mark.parametrize("separator", [";", "\t", "\n"])
+def test_a_formula_after_another_separator_is_quoted_and_unchanged(separator: str) -> None:
     text = f"a{separator}=1+1{separator}b"
-    assert list(csv.reader([csv_line([text])], delimiter=separator)) == [[text]]
+    assert csv_line([1, text]) == f'1,"{text}"'
