@@ -9,7 +9,8 @@ from unittest.mock import Mock
 import pytest
 
 from ktui.adapters.sandbox.spec import FaultAction, Role
-from tests.support.outages import checks
+from tests.support.outages import checks, health_checks
+from tests.support.outages.partitions import PartitionTruth
 from tests.support.outages.truth import ClusterTruth
 
 
@@ -23,6 +24,7 @@ def truth() -> ClusterTruth:
     truth.inject(FaultAction.KILL, "broker-2")
     truth.writers = [SimpleNamespace(name="usual-0", rate=lambda: 100, accepts_writes=lambda _: True)]
     truth.leaders = {"usual-0": 1}
+    truth.partitions = [PartitionTruth("usual", 0, 1, frozenset({1, 2, 3}), frozenset({1, 3}), min_isr=2)]
     return truth
 
 
@@ -52,9 +54,35 @@ def test_naming_a_running_node_is_a_mismatch(truth: ClusterTruth, advice: str) -
         (checks.title_bar, "2/3 brokers", "● OK 2/3 brokers"),
         (checks.partitions, "usual 0 1 1 2✕ 3 2/3 at min ISR", "usual 0 1 1 2 3 2/3 at min ISR"),
         (checks.partitions, "usual 0 1 1 2✕ 3 2/3 at min ISR", "usual 0 1 1 2✕ 3 2/3 under min ISR"),
+        (checks.problems, "broker 2 is missing", "broker 2 is missing\nbroker 3 is catching up"),
+        (checks.remembered_problems, "", "broker 2 keeps dropping out"),
+        (health_checks.header, "broker 2 is missing", "1 partition is offline"),
+        (health_checks.overview, "│ under-replicated 1\n│ at min ISR 1", "│ at min ISR 1"),
+        (health_checks.topics, " usual  1  3  2  1 at min ISR", " usual  1  3  2  ok"),
+        (health_checks.partitions, " usual 0 1 2/3 at min ISR", " usual 0 1 2/3 under-replicated"),
+        (health_checks.problems_by_topic, " usual  at min ISR  1 of 1", "No partitions have problems."),
+        (health_checks.problems_by_partition, " at min ISR  usual  0  1", "No partitions have problems."),
+        (health_checks.topic_list, "usual  1  3  2  4Ki  1 at min ISR", "usual  1  3  2  4Ki  ok"),
+        (health_checks.under_replicated_list, "usual  0  1  1,2,3  1,3  2  at min ISR", ""),
         (checks.events, "controller moved", "quorum  lost"),
     ],
 )
 def test_a_wrong_screen_is_a_mismatch(truth: ClusterTruth, check, right: str, wrong: str) -> None:
     assert not list(check(truth, right))
     assert list(check(truth, wrong))
+
+
+@pytest.mark.parametrize(
+    "check",
+    [
+        health_checks.brokers,
+        health_checks.exporter,
+        health_checks.status,
+        health_checks.status_json,
+        health_checks.topic_list_json,
+        health_checks.topic_describe,
+        health_checks.topic_describe_json,
+    ],
+)
+def test_an_output_without_the_facts_is_a_mismatch(truth: ClusterTruth, check) -> None:
+    assert list(check(truth, "ktui: connection refused"))

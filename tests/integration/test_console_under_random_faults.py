@@ -1,4 +1,4 @@
-"""Inject random faults into real clusters, compare the rendered console with the truth, and follow its advice.
+"""Inject faults into real clusters, compare the console, commands and exporter with the truth, and follow the advice.
 
 Set KTUI_TEST_SEED to try another sequence. A run reports all its mismatches, each with the screen's text.
 """
@@ -9,9 +9,9 @@ import random
 import re
 import signal
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
@@ -20,21 +20,21 @@ from typing import Final
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.spec import FaultAction
-from tests.integration.real import Real
+from ktui.adapters.sandbox.spec import FaultAction, NodeStatus
+from tests.integration.real import NO_LIMIT, Real
 from tests.integration.test_may_stop_under_random_faults import SEED, TOPOLOGIES
 from tests.support.clients import independent
 from tests.support.clients.independent import wait_until
 from tests.support.figures import Report
-from tests.support.outages import checks
+from tests.support.outages import checks, health_checks, workloads
+from tests.support.outages.health_checks import Check
 from tests.support.outages.traffic import PartitionWriter
-from tests.support.outages.truth import ClusterTruth
-from tests.support.patience import PATIENCE_S, PROCESS_PATIENCE_S
+from tests.support.outages.truth import FLAPPING_DROPS, ClusterTruth
+from tests.support.patience import PATIENCE_S, PROCESS_PATIENCE_S, SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
+from tests.support.programs.watch_process import WatchProcess, fetch
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(3_600)]
-
-Check = Callable[[ClusterTruth, str], Iterable[str]]
 
 MIN_STEPS: Final = 10
 MAX_FAULTS: Final = 3
@@ -42,10 +42,15 @@ CATCH_UP_S: Final = max(30.0, PATIENCE_S)
 """How long a screen may differ from the truth after Kafka has settled."""
 PAUSE_S: Final = 6.0
 """How long the console's process is suspended, which is longer than it takes to report a silent broker."""
+POLLED_WITHIN_S: Final = 2.0
+"""How long a state must last for the exporter to see it too."""
 FAULTS: Final = (FaultAction.KILL, FaultAction.HANG)
 TOPICS: Final = {"single": (1, 1), "lenient": (2, 1), "strict": (2, 2), "usual": (3, 2)}
 """The replication factor and min ISR of each topic."""
+BACKLOG_TOPICS: Final = ("backlog", "archive")
+THROTTLED_TOPICS: Final = ("moving", *BACKLOG_TOPICS)
 PROPERTIES: Final = {
+    "replica.fetch.max.bytes": "65536",  # A throttle lets one fetch through every ten seconds.
     "broker.heartbeat.interval.ms": "1000",
     "broker.session.timeout.ms": "6000",
     "zookeeper.session.timeout.ms": "6000",
@@ -53,15 +58,28 @@ PROPERTIES: Final = {
     "replica.lag.time.max.ms": "10000",
     "auto.leader.rebalance.enable": "false",
 }
-SCREENS: Final[dict[str, tuple[str, str, Check]]] = {
-    "Overview": ("1", "^[╭─]", checks.overview),
-    "Brokers": ("2", "^Brokers", checks.brokers),
-    "Partitions": ("4", "^Partitions", checks.partitions),
-    "Problems": ("5", r"\[all\b", checks.problems),
+SCREENS: Final = {
+    "Overview": ("1", "^[╭─]", checks.overview, health_checks.overview),
+    "Brokers": ("2", "^Brokers", checks.brokers, health_checks.brokers),
+    "Topics": ("3", "^Topics", health_checks.topics),
+    "Partitions": ("4", "^Partitions", checks.partitions, health_checks.partitions),
+    "Problems": ("5", r"\[all\b", checks.problems, checks.remembered_problems, health_checks.problems),
+    "Problems by topic": ("5\t", r"\[by topic", health_checks.problems_by_topic),
+    "Problems by partition": ("5\t\t", r"\[by partition", health_checks.problems_by_partition),
     "Events": ("7", "^Events", checks.events),
     "Quorum": ("9", "^(Quorum|Controller)", checks.quorum),
 }
-"""The key of each screen, a pattern for its heading, and its check."""
+"""The keys of each screen, a pattern for its heading, and its checks."""
+COMMANDS: Final[dict[str, tuple[Check, ...]]] = {
+    "status": (checks.status, health_checks.status),
+    "status --json": (health_checks.status_json,),
+    "topic list": (health_checks.topic_list,),
+    "topic list --json": (health_checks.topic_list_json,),
+    "topic list --under-replicated-partitions": (health_checks.under_replicated_list,),
+    "topic describe": (health_checks.topic_describe,),
+    "topic describe --json": (health_checks.topic_describe_json,),
+    "exporter": (checks.exported_problems, health_checks.exporter),
+}
 
 
 @pytest.mark.flaky(reruns=1, only_rerun=["NodeFailedError"])  # a mismatch must not be retried away
@@ -86,16 +104,14 @@ def test_the_console_matches_the_truth(
         options = ("-z", sandbox.zookeeper) if sandbox.zookeeper else ()
         command = ktui("-b", sandbox.bootstrap_servers, *options)
         terminal = stack.enter_context(Terminal(command, columns=160, rows=50, keeps_bytes=True))
-        drill = Drill(truth, terminal, partial(read_status, real, options), chance)
+        words = ("-b", sandbox.bootstrap_servers, *options)
+        exporter = stack.enter_context(WatchProcess(tmp_path / "watch", *words))
+        drill = Drill(truth, terminal, partial(read_output, real, truth, options, exporter), chance)
         drill.pause_console()
         drill.lose_quorum_and_broker()
         drill.follow_advice()
-        while drill.steps + len(truth.faults) < MIN_STEPS:
-            drill.random_step()
-        drill.follow_advice()
-        while drill.steps < MIN_STEPS:  # one piece of advice can end several faults
-            drill.random_step()
-            drill.follow_advice()
+        drill.random_steps()
+        disturb_replication(drill, real)
         with ThreadPoolExecutor(len(truth.writers)) as pool:
             lost = sum(pool.map(PartitionWriter.count_lost, truth.writers))
     report(f"console under random faults, {topology}, seed {SEED}", f"{drill.steps} steps")
@@ -108,13 +124,107 @@ def create_topics(real: Real, truth: ClusterTruth, chance: random.Random) -> Ite
     for topic, (factor, min_isr) in TOPICS.items():
         ids = [*ids[1:], ids[0]]
         assignment = [ids[:factor], ids[::-1][:factor]]
-        real.client.create(topic, assignment=assignment, settings={"min.insync.replicas": str(min_isr)})
+        create_topic(real, truth, topic, assignment, min_isr)
         yield from (PartitionWriter(topic, index, truth.servers) for index in range(len(assignment)))
 
 
-def read_status(real: Real, options: tuple[str, ...]) -> str:
-    ran = real.ktui("status", *options)
+def create_topic(
+    real: Real, truth: ClusterTruth, topic: str, assignment: list[list[int]], min_isr: int
+) -> None:
+    truth.min_isr[topic] = min_isr
+    real.client.create(topic, assignment=assignment, settings={"min.insync.replicas": str(min_isr)})
+
+
+def read_output(
+    real: Real, truth: ClusterTruth, options: tuple[str, ...], exporter: WatchProcess, name: str
+) -> str:
+    if name == "exporter":
+        return fetch(exporter.port, "/metrics")
+    topics = sorted({each.topic for each in truth.partitions}) if "describe" in name else ()
+    ran = real.ktui(*name.split(), *topics, *options)
     return ran.stdout + ran.stderr
+
+
+def disturb_replication(drill: Drill, real: Real) -> None:
+    """Inject the faults that leave every node running. They overlap and share a broker, to save restarts.
+
+    They come last, because ktui keeps reporting an emptied disk and a flapping broker for minutes.
+    """
+    truth = drill.truth
+    has_only_replica = {
+        broker for each in truth.partitions if len(each.replicas) == 1 for broker in each.replicas
+    }
+    (victim,) = (node for node in truth.brokers if node.id not in has_only_replica)
+    leader, target = drill.chance.sample(sorted(has_only_replica), 2)
+    with drill.custom_step(f"reassign a partition from broker {victim.id} to {target}, throttled"):
+        create_topic(real, truth, "moving", [[leader, victim.id]], 1)
+        create_topic(real, truth, "backlog", [[target, victim.id, leader]], 2)
+        create_topic(real, truth, "archive", [[leader, target, victim.id]], 1)
+        create_topic(real, truth, "doomed", [[victim.id, leader]], 1)
+        write_backlog(real, "moving")
+        workloads.set_throttle(truth, THROTTLED_TOPICS, is_on=True)
+        real.done(
+            "partition",
+            "reassign",
+            "--assignment",
+            f"moving:0={leader}:{target}",
+            "--execute",
+            "--no-wait",
+            *NO_LIMIT,
+        )
+        real.wait_for_replicas("moving", {0: {leader, target, victim.id}})
+        truth.adding, truth.held_back = {"moving": {target}}, {"moving": {target}}
+    with drill.custom_step(f"kill {victim.name}, and delete a topic that has a replica there"):
+        truth.inject(FaultAction.KILL, victim.name)
+        truth.settle()
+        workloads.start_deletion(truth, "doomed")
+    catch_up(drill, real, victim)
+    with drill.custom_step(f"restart {victim.name} with an empty disk"):
+        truth.inject(FaultAction.KILL, victim.name)
+        truth.sandbox.replace_disk(victim.name)
+        truth.emptied = victim.id
+        truth.settle()
+        truth.inject(FaultAction.RESTART, victim.name)
+    with drill.custom_step(f"let {victim.name} flap"):
+        for action in (FaultAction.HANG, FaultAction.RESUME) * (
+            FLAPPING_DROPS - 2
+        ):  # It has been killed twice.
+            truth.inject(action, victim.name)
+            truth.settle()
+            drill.terminal.wait_for(f"{len(truth.running(truth.brokers))}/3 brokers", CATCH_UP_S)
+            time.sleep(POLLED_WITHIN_S)
+        truth.flapping = victim.id
+
+
+def catch_up(drill: Drill, real: Real, broker: NodeStatus) -> None:
+    """Restart a broker that has a throttled backlog to fetch, and then lift the throttle."""
+    truth = drill.truth
+    with drill.custom_step(f"restart {broker.name} with a throttled backlog"):
+        for topic in BACKLOG_TOPICS:
+            write_backlog(real, topic)
+            truth.held_back[topic] = {broker.id}
+        truth.inject(FaultAction.RESTART, broker.name)
+        truth.catching_up = broker.id
+        wait_until(
+            lambda: truth.refresh() and not any(each.is_deleting for each in truth.partitions),
+            SERVER_PATIENCE_S,
+            "the deletion has finished",
+        )
+    under_replicated = {each.name for each in truth.partitions if each.is_under_replicated}
+    assert workloads.under_replicated_by_kafka_topics(truth) == under_replicated == {"backlog-0", "archive-0"}
+    with drill.custom_step("lift the throttle"):
+        workloads.set_throttle(truth, THROTTLED_TOPICS, is_on=False)
+        wait_until(
+            lambda: len(real.client.topic("moving")[0].replicas) == 2,
+            SERVER_PATIENCE_S,
+            "the reassignment has finished",
+        )
+        truth.adding, truth.held_back, truth.catching_up = {}, {}, None
+
+
+def write_backlog(real: Real, topic: str) -> None:
+    """Write more than a throttled replica can fetch in ten minutes."""
+    real.produce(topic, records=500, size=10_000, batch_bytes=32_000)
 
 
 def log(text: str) -> None:
@@ -127,7 +237,8 @@ class Drill:
 
     truth: ClusterTruth
     terminal: Terminal
-    status: Callable[[], str]
+    read: Callable[[str], str]
+    """Returns the output of one of the `COMMANDS`."""
     chance: random.Random
     steps: int = 0
     mismatches: list[str] = field(default_factory=list)
@@ -153,6 +264,14 @@ class Drill:
             nodes += self.chance.sample(brokers, self.chance.randint(1, MAX_FAULTS - len(nodes)))
         for node in self.chance.sample(nodes, len(nodes)):
             self.step(self.chance.choice(FAULTS), node.name)
+
+    def random_steps(self) -> None:
+        while self.steps + len(self.truth.faults) < MIN_STEPS:
+            self.random_step()
+        self.follow_advice()
+        while self.steps < MIN_STEPS:  # one piece of advice can end several faults
+            self.random_step()
+            self.follow_advice()
 
     def random_step(self) -> None:
         truth, chance = self.truth, self.chance
@@ -192,11 +311,18 @@ class Drill:
                 is_hung = self.truth.faults[name] is FaultAction.HANG
                 self.step(FaultAction.RESUME if is_hung else FaultAction.RESTART, name)
             return
+        with self.custom_step("start all nodes"):
+            self.truth.sandbox.up()
+            self.truth.faults.clear()
+
+    @contextmanager
+    def custom_step(self, description: str) -> Iterator[None]:
+        """Count the enclosed actions as one step, and compare every output afterwards."""
         self.steps += 1
-        log(f"step {self.steps}: start all nodes")
-        self.truth.sandbox.up()
-        self.truth.faults.clear()
+        log(f"step {self.steps}: {description}")
+        yield
         self.truth.settle()
+        log("settled")
         self.compare_all()
 
     def step(self, action: FaultAction, name: str) -> None:
@@ -220,24 +346,26 @@ class Drill:
 
     def open(self, name: str) -> str:
         """Switch to a screen unless it is open, and return its text."""
-        key, heading, _ = SCREENS[name]
+        keys, heading, *_ = SCREENS[name]
 
         def is_open(lines: list[str]) -> bool:
             return bool(re.search(heading, lines[2]))
 
         if not self.terminal.shows(is_open):
-            self.terminal.answer(key, is_open)
+            self.terminal.type(keys)
+            self.terminal.wait_for(is_open, CATCH_UP_S)
         return self.terminal.screen()
 
     def compare_all(self) -> None:
         deadline, before = time.monotonic() + CATCH_UP_S, len(self.mismatches)
         order = self.chance.sample(list(SCREENS), len(SCREENS))
         while True:
-            with ThreadPoolExecutor(1) as pool:
-                status = pool.submit(self.compare, "status", deadline, checks.status)
+            with ThreadPoolExecutor(len(COMMANDS)) as pool:  # A hung broker makes each command wait.
+                commands = [pool.submit(self.compare, name, deadline, *COMMANDS[name]) for name in COMMANDS]
                 for name in order:
-                    self.compare(name, deadline, checks.title_bar, SCREENS[name][2])
-                status.result()
+                    self.compare(name, deadline, checks.title_bar, health_checks.header, *SCREENS[name][2:])
+                for command in commands:
+                    command.result()
             differences = list(checks.agreement(self.truth, self.screens))
             if not differences or len(self.mismatches) > before:
                 return
@@ -247,9 +375,9 @@ class Drill:
 
     def compare(self, name: str, deadline: float, *wanted: Check) -> None:
         """Read a screen until it passes the checks, and record the mismatches that outlast the deadline."""
-        deadline = max(deadline, time.monotonic() + CATCH_UP_S / 10)
+        deadline = max(deadline, time.monotonic() + CATCH_UP_S / 3)
         while True:
-            screen = self.screens[name] = self.status() if name == "status" else self.open(name)
+            screen = self.screens[name] = self.read(name) if name in COMMANDS else self.open(name)
             wait_until(self.has_written, PROCESS_PATIENCE_S, "every producer has tried to write")
             found = [mismatch for check in wanted for mismatch in check(self.truth, screen)]
             if not found:
@@ -257,7 +385,9 @@ class Drill:
             if time.monotonic() > deadline:
                 self.record(f"{name}: {'; '.join(found)}", screen)
                 return
-            if name == "Partitions":
+            if name in COMMANDS and name != "exporter":
+                log(f"repeating {name}: {found[0]}")
+            if self.truth.running(self.truth.brokers):
                 self.truth.refresh()  # sessions can expire some time after ZooKeeper has resumed
             time.sleep(0.3)
 

@@ -71,9 +71,8 @@ def _blame(truth: ClusterTruth, screen: str) -> Iterator[str]:
     named += re.findall(
         r"(?:[Bb]roker|controller) (\d+) is (?:missing|not responding|fenced|lagging|down)", screen
     )
-    if blamed := set(map(int, re.findall(r"\d+", " ".join(named)))) & truth.running(
-        [*truth.brokers, *truth.voters]
-    ):
+    innocent = truth.running([*truth.brokers, *truth.voters]) - truth.suspects()
+    if blamed := set(map(int, re.findall(r"\d+", " ".join(named)))) & innocent:
         yield f"running nodes are blamed: {blamed}"
 
 
@@ -99,7 +98,8 @@ def idle_overview(truth: ClusterTruth, screen: str) -> Iterator[str]:
 
 def title_bar(truth: ClusterTruth, screen: str) -> Iterator[str]:
     title, running = screen.partition("\n")[0], len(truth.running(truth.brokers))
-    yield from _expect("title says OK", " OK" in title, not truth.faults)
+    if (is_healthy := False if truth.flapping else truth.is_healthy()) is not None:
+        yield from _expect("title says OK", " OK" in title, is_healthy)
     if not re.search(rf"{running or '[0?]'}/{len(truth.brokers)} brokers", title):
         yield f"the title does not count {running} running brokers"
     if running:
@@ -111,7 +111,10 @@ def overview(truth: ClusterTruth, screen: str) -> Iterator[str]:
     yield from _nodes(truth, truth.brokers, _broker_states("Overview", screen))
     if truth.has_majority():
         marks = re.findall(r"([●◆▲✕]) (\d+)", "".join(re.findall(r"│ Controllers.*", screen)))
-        yield from _nodes(truth, truth.voters, {int(node): mark for mark, node in marks})
+        shown = {int(node): mark for mark, node in marks}
+        yield from _nodes(truth, truth.intact_voters(), shown)
+        if truth.emptied in shown:
+            yield from _expect("the voter with an emptied disk", shown[truth.emptied], "✕")
     yield from _controller(truth, r"◆ (?:controller )?(\d+)", screen)
     yield from _working_count(truth, screen)
     yield from _blame(truth, screen)
@@ -121,7 +124,9 @@ def overview(truth: ClusterTruth, screen: str) -> Iterator[str]:
 def brokers(truth: ClusterTruth, screen: str) -> Iterator[str]:
     yield from _nodes(truth, truth.brokers, _broker_states("Brokers", screen))
     if truth.has_majority():
-        yield from _nodes(truth, truth.voters, _voter_states(screen))
+        yield from _nodes(truth, truth.intact_voters(), _voter_states(screen))
+        replaced = {node.id for node in truth.voters if node.id == truth.emptied}
+        yield from _expect("replaced voters", set(map(int, re.findall(r"(\d+) replaced", screen))), replaced)
     yield from _controller(truth, r"(\d+) ◆ leader" if truth.voters else r"◆ +(\d+) ", screen)
     yield from _blame(truth, screen)
 
@@ -151,8 +156,29 @@ def problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
         is_listed = re.search(rf"(?i)({node.role} {node.id}|{node.role}) is (missing|not responding)", screen)
         if not is_listed and (node in truth.brokers or truth.has_majority()):
             yield f"{node.name} is not listed"
-    is_lost = "no active controller" in screen or "ZooKeeper is not responding" in screen
+    catching_up = set(map(int, re.findall(r"broker (\d+) is catching up", screen)))
+    if truth.has_majority():
+        yield from _expect("brokers that are catching up", catching_up, {truth.catching_up} - {None})
+    current, _, _history = screen.partition("Events around that time")
+    is_lost = "no active controller" in current or "ZooKeeper is not responding" in current
     yield from _expect("a lost quorum is listed", is_lost, not truth.has_majority())
+
+
+def remembered_problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
+    """Check the problems that only a console that was open at the time can find."""
+    flapping = set(map(int, re.findall(r"broker (\d+) keeps dropping out", screen)))
+    if not {truth.flapping} - {None} <= flapping <= truth.suspects():
+        yield f"flapping brokers: shown {flapping}, really {truth.flapping}"
+    emptied = set(map(int, re.findall(r"(\d+) has a new(?:, empty)? disk", screen)))
+    # Only KRaft has the directory IDs that reveal a new disk.
+    yield from _expect("emptied disks", emptied, {truth.emptied} - {None} if truth.voters else set())
+
+
+def exported_problems(truth: ClusterTruth, page: str) -> Iterator[str]:
+    """Check that the exporter has one problem for a broker that is catching up or flapping."""
+    for kind, broker in (("broker-catching-up", truth.catching_up), ("broker-flapping", truth.flapping)):
+        if broker is not None and f'ktui_problem{{key="{kind}:{broker}"' not in page:
+            yield f"{kind}:{broker} is not exported"
 
 
 def quorum(truth: ClusterTruth, screen: str) -> Iterator[str]:
@@ -174,7 +200,8 @@ def events(truth: ClusterTruth, screen: str) -> Iterator[str]:
 
 
 def status(truth: ClusterTruth, output: str) -> Iterator[str]:
-    yield from _expect("no problems", "No problems found" in output, not truth.faults)
+    if (is_healthy := truth.is_healthy()) is not None:
+        yield from _expect("no problems", "No problems found" in output, is_healthy)
     if not truth.running(truth.brokers):
         return
     yield from _nodes(truth, truth.brokers, _broker_states("status", output))

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Collection
+from collections import Counter
+from collections.abc import Collection, Iterator
 from typing import Final
 
 from confluent_kafka import KafkaException
-from confluent_kafka.admin import AdminClient
+from confluent_kafka.admin import AdminClient, ClusterMetadata
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import FaultAction, NodeStatus, Role
-from tests.support.clients.independent import wait_until
+from tests.support.clients.independent import PlainZooKeeper, wait_until
+from tests.support.outages.partitions import PartitionTruth
 from tests.support.outages.traffic import PartitionWriter
 from tests.support.patience import SERVER_PATIENCE_S
 
@@ -20,6 +22,8 @@ _ELECTED: Final = re.compile(
     r"Completed transition to Leader\(.*?\bepoch=(\d+)|elected as the controller\. Epoch incremented to (\d+)"
 )
 _POLL_S: Final = 0.4
+FLAPPING_DROPS: Final = 4
+"""The number of drops within ten minutes that the manual calls flapping."""
 
 
 class ClusterTruth:
@@ -39,12 +43,47 @@ class ClusterTruth:
         self.leaders: dict[str, int] = {}
         """The leader of each partition whose leader is running, as of the last `refresh`."""
         self.settled_at = 0.0
+        self.partitions: list[PartitionTruth] = []
+        """Every partition, as of the last `refresh`."""
+        self.min_isr: dict[str, int] = {}
+        self.adding: dict[str, set[int]] = {}
+        """The brokers that a reassignment is adding, by topic."""
+        self.held_back: dict[str, set[int]] = {}
+        """The brokers that a throttle keeps out of the ISR, by topic."""
+        self.deleted: set[str] = set()
+        self.drops: Counter[int] = Counter()
+        self.catching_up: int | None = None
+        self.flapping: int | None = None
+        self.emptied: int | None = None
+
+    def suspects(self) -> set[int]:
+        """Return the running brokers that ktui may blame for what happened to them earlier."""
+        often_down = {node.id for node in self.brokers if self._count_drops(node) >= FLAPPING_DROPS}
+        return often_down | ({self.emptied} if self.emptied and self.voters else set())
+
+    def _count_drops(self, broker: NodeStatus) -> int:
+        """Count the broker's injected faults and, with ZooKeeper, the sessions that it lost without one."""
+        if self.voters:
+            return self.drops[broker.id]
+        registrations = (self._logs / f"{broker.name}.log").read_text().count("Registered broker")
+        return max(self.drops[broker.id], registrations - (broker.name not in self.faults))
+
+    def intact_voters(self) -> list[NodeStatus]:
+        """Return the voters that have kept their disk. With a new directory ID, a node no longer votes."""
+        return [node for node in self.voters if node.id != self.emptied]
+
+    def is_healthy(self) -> bool | None:
+        """Return whether the cluster has no problem, or None if that depends on what an output remembers."""
+        if self.faults or self.catching_up:
+            return False
+        return None if self.suspects() else True
 
     def inject(self, action: FaultAction, name: str) -> None:
         had_majority = self.has_majority()
         self.sandbox.inject_fault(action, name)
         if action in (FaultAction.KILL, FaultAction.HANG):
             self.faults[name] = action
+            self.drops[self.nodes[name].id] += self.nodes[name] in self.brokers
         else:
             del self.faults[name]
         self.majority_losses += had_majority and not self.has_majority()
@@ -100,8 +139,48 @@ class ClusterTruth:
             if partition.leader in running
         }
         self.leaders = {name: partition.leader for name, partition in led.items()}
+        self.partitions = [*self._partitions_in(found), *self._queued_deletions()]
         return not self.has_majority() or (
             set(found.brokers) == running
-            and all(set(each.isrs) == running.intersection(each.replicas) for each in led.values())
+            and self.deleted.isdisjoint(found.topics)
+            and all(
+                each.isr == (running & each.replicas) - self.held_back.get(each.topic, set())
+                for each in self.partitions
+                if each.leader is not None
+            )
+            # In ZooKeeper mode, a new controller sends the broker list before it elects leaders.
+            and not any(
+                each.is_waiting or (each.leader is None and each.isr & running) for each in self.partitions
+            )
             and self.controller() is not None
         )
+
+    def _partitions_in(self, found: ClusterMetadata) -> Iterator[PartitionTruth]:
+        """Yield the partitions in Kafka's metadata, without the dead brokers that it may still list."""
+        faults = {node.id: self.faults[node.name] for node in self.brokers if node.name in self.faults}
+        dead = {
+            broker
+            for broker, fault in faults.items()
+            if fault is FaultAction.KILL or broker not in found.brokers
+        }
+        for name, topic in found.topics.items():
+            for index, row in topic.partitions.items():
+                isr = frozenset(row.isrs)
+                leader = None if row.leader < 0 or row.leader in dead else row.leader
+                yield PartitionTruth(
+                    name,
+                    index,
+                    leader,
+                    frozenset(row.replicas),
+                    isr - dead or isr,
+                    self.min_isr[name],
+                    frozenset(self.adding.get(name, ())),
+                    is_waiting=leader is not None and not isr.isdisjoint(faults),
+                )
+
+    def _queued_deletions(self) -> Iterator[PartitionTruth]:
+        """Yield the only partition of each topic that ZooKeeper has marked for deletion. Metadata omits them."""
+        if self.deleted and self.sandbox.zookeeper and self.has_majority():
+            with PlainZooKeeper(self.sandbox.zookeeper) as zookeeper:
+                for name in zookeeper.queued_deletions():
+                    yield PartitionTruth(name, 0, None, frozenset(), frozenset(), 1, is_deleting=True)
