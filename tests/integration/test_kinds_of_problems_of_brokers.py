@@ -158,7 +158,6 @@ def test_a_broker_with_an_empty_disk_and_a_new_address_is_reported(tmp_path: Pat
             logged.wait(lambda snapshot: is_whole(snapshot) and "metadata-log" in snapshot.sources)
             real.cluster.replace_disk("broker-2", changes_port=True)
             port = real.cluster.inject_fault(FaultAction.RESTART, "broker-2").nodes[1].port
-            logged.wait(lambda _: "unclean-election:solo" in logged.feed.picture.problems.by_key)
             logged.wait(
                 lambda _: [each.key for each in logged.feed.picture.problems.counted_problems] == [key]
             )

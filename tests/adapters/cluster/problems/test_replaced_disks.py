@@ -72,12 +72,17 @@ def test_a_replaced_disk_explains_its_refill_and_ends_after_it() -> None:
 
 
 def test_a_replaced_disk_explains_the_unclean_election_on_its_return() -> None:
-    elections = {"solo": {0: UncleanElection(NOW, is_certain=True)}}
-    returned = cluster(SOLO, replicas=ON_NEW_DISK, unclean_elections=elections)
+    offline = topic("orders", [partition(0, (2, 3), (3,), leader=-1)])
+    detector = following(ORDERS)
+    detector.check(cluster(offline, replicas=ON_NEW_DISK, states={3: BrokerState.MISSING}), now=NOW)
+    elected = topic("orders", [partition(0, (2, 3), leader=3)])
+    elections = {"orders": {0: UncleanElection(NOW + 5)}}
 
-    problems = following(SOLO).check(returned, now=NOW)
+    problems = detector.check(
+        cluster(elected, replicas=ON_NEW_DISK, unclean_elections=elections), now=NOW + 5
+    )
 
-    assert problems.by_key["unclean-election:solo"].explained_by == KEY
+    assert problems.by_key["unclean-election:orders"].explained_by == KEY
 
 
 def test_another_cluster_or_a_duplicate_process_is_no_replaced_disk() -> None:
