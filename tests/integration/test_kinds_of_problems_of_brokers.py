@@ -163,7 +163,8 @@ def test_a_broker_with_an_empty_disk_and_a_new_address_is_reported(tmp_path: Pat
             )
 
         (problem,) = watcher.wait("the disk is empty", f"red {key}").counted_problems
-        assert real.bounds("solo") == (0, 0)
+        # The controller either elects the empty replica or leaves the partition offline.
+        assert real.client.topic("solo")[0].leader < 0 or real.bounds("solo") == (0, 0)
         assert problem.effect.may_have_lost == 1
         new = stored_directory_id(real.cluster, "broker-2")
         assert watcher.status()[f"red {key}"]["about"] == {

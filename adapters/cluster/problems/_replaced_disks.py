@@ -23,6 +23,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
 
+_LOSS_KINDS: Final = (ProblemKind.UNCLEAN_ELECTION, ProblemKind.PARTITIONS_OFFLINE)
 _ELECTION_WITHIN_S: Final = 120.0
 """An unclean election of the broker is part of its return if it happens within this time."""
 
@@ -167,28 +168,32 @@ def _with_replacement(
         may_follow_from=down_broker_keys(snapshot.brokers, (broker.id,)),
         is_at_least=not replacement.is_dated,
     )
-    yield problem
+    consequences = {other.key: other for other in found if _is_consequence(other, snapshot, problem)}
+    offline = sum(other.effect.offline for other in consequences.values())
+    yield replace(problem, effect=replace(problem.effect, offline=offline))
     for other in found:
-        is_refill = other.kind is ProblemKind.BROKER_CATCHING_UP and other.about.broker == broker.id
-        if (is_refill and other.severity is Severity.AMBER) or _is_election_on_return(
-            other, snapshot, problem
-        ):
-            yield replace(other, may_follow_from=(*other.may_follow_from, problem.key))
-        else:
-            yield other
+        is_linked = other.key in consequences
+        yield replace(other, may_follow_from=(*other.may_follow_from, problem.key)) if is_linked else other
 
 
-def _is_election_on_return(other: Problem, snapshot: ClusterSnapshot, disk: Problem) -> bool:
-    """Return whether a problem is the unclean election of the emptied broker, which reports the same loss."""
-    if other.kind is not ProblemKind.UNCLEAN_ELECTION or not disk.effect.may_have_lost:
+def _is_consequence(other: Problem, snapshot: ClusterSnapshot, disk: Problem) -> bool:
+    """Return whether a problem is the disk's refill, or a partition that lost its last in-sync replica with it.
+
+    The controller either elects the empty replica, which is unclean, or leaves the partition offline.
+    """
+    broker = disk.about.broker
+    if other.kind is ProblemKind.BROKER_CATCHING_UP:
+        return other.about.broker == broker and other.severity is Severity.AMBER
+    if other.kind not in _LOSS_KINDS or not disk.effect.may_have_lost:
         return False
-    topic = snapshot.topics.get(other.about.topic or "")
-    if topic is None or abs((other.since or 0.0) - (disk.since or 0.0)) > _ELECTION_WITHIN_S:
+    if (topic := snapshot.topics.get(other.about.topic or "")) is None:
         return False
-    return all(
-        index < topic.partition_count and partition_at(topic.table, index).leader == disk.about.broker
-        for index in other.about.partitions
-    )
+    indexes = (index for index in other.about.partitions if index < topic.partition_count)
+    partitions = [partition_at(topic.table, index) for index in indexes]
+    if other.kind is ProblemKind.PARTITIONS_OFFLINE:
+        return all(broker in partition.replicas for partition in partitions)
+    is_on_return = abs((other.since or 0.0) - (disk.since or 0.0)) <= _ELECTION_WITHIN_S
+    return is_on_return and all(partition.leader == broker for partition in partitions)
 
 
 def _reason(broker: Broker, replacement: _Replacement) -> str:

@@ -85,6 +85,14 @@ def test_a_replaced_disk_explains_the_unclean_election_on_its_return() -> None:
     assert problems.by_key["unclean-election:orders"].explained_by == KEY
 
 
+def test_a_replaced_disk_explains_a_partition_that_stays_offline() -> None:
+    offline = topic("solo", [partition(0, (3,), ())])
+
+    (problem,) = following(SOLO).check(cluster(offline, replicas=ON_NEW_DISK), now=NOW).counted_problems
+
+    assert (problem.key, problem.effect.offline, problem.effect.may_have_lost) == (KEY, 1, 1)
+
+
 def test_another_cluster_or_a_duplicate_process_is_no_replaced_disk() -> None:
     recreated = cluster(ORDERS, replicas=ON_NEW_DISK, cluster_id="other")
     duplicated = cluster(ORDERS, replicas=[replica(3, OLD_DISK, age_s=0.4), *ON_NEW_DISK])
