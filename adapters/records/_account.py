@@ -5,7 +5,7 @@ Nothing else decides this. The text output, JSON, counts, exports and the consol
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from enum import StrEnum
 from typing import Final, Protocol
@@ -35,6 +35,8 @@ class GapKind(StrEnum):
     START_DELETED = "start-deleted"
     OPEN_TRANSACTION = "open-transaction"
     RECORDS_DELETED = "records-deleted"
+    TRUNCATED = "truncated"
+    """A log became shorter. Without topic IDs, a recreated topic can look the same."""
     CORRUPT = "corrupt"
     UNDECODED = "undecoded"
     STOPPED = "stopped"
@@ -73,6 +75,11 @@ class Gap:
         """Return the reason as a sentence."""
         sentence = f"{self.reason[:1].upper()}{self.reason[1:]}."
         return f"{self.topic}: {sentence}" if self.names_topic else sentence
+
+    def repeats(self, notes: Iterable[str]) -> bool:
+        """Return whether one of the notes is this gap's message, which a note may not capitalize or punctuate."""
+        message = self.message.casefold().rstrip(".")
+        return any(note.casefold().rstrip(".") == message for note in notes)
 
 
 @frozen
@@ -191,7 +198,10 @@ def _ending_gaps(view: _Read, others: Sequence[Gap]) -> list[Gap]:
     """Return the gap that the way the read has ended leaves, unless another gap already explains the end."""
     topic, query, stopped = view.spec.topic, view.spec.query, view.stopped
     if stopped in (StopReason.DELETED, StopReason.FAILED):
-        if any(gap.kind in (GapKind.TOPIC_DELETED, GapKind.FAILED, GapKind.UNAVAILABLE) for gap in others):
+        causes = {GapKind.TOPIC_DELETED, GapKind.FAILED}
+        if not view.spec.follows:
+            causes.add(GapKind.UNAVAILABLE)  # A tail that follows never gives up on a partition.
+        if any(gap.kind in causes for gap in others):
             return []
         kind = GapKind.TOPIC_DELETED if stopped is StopReason.DELETED else GapKind.FAILED
         sentence = (view.sentence or "reading failed").rstrip(".")
@@ -204,7 +214,9 @@ def _ending_gaps(view: _Read, others: Sequence[Gap]) -> list[Gap]:
         is_early = stopped not in (None, StopReason.END)
     if is_early:
         return [Gap(GapKind.STOPPED, topic, "reading stopped before the end")]
-    if not (view.places or view.topics) or (query.latest_per_key and view.state is not TailState.ENDED):
+    if not (view.places or view.topics):
+        return [Gap(GapKind.UNREAD, topic, "reading has not started")]
+    if query.latest_per_key and view.state is not TailState.ENDED:
         return [Gap(GapKind.STOPPED, topic, "reading has not finished")]
     return []
 
@@ -217,8 +229,14 @@ def _partition_gaps(view: _Read) -> Iterator[Gap]:
         yield from _unavailable_gaps(view, selected)
     yield from _start_gaps(topic, selected)
     yield from _skipped_gaps(view, selected)
+    if truncated := tuple(place.partition for place in view.places if place.was_truncated):
+        verb = plural(len(truncated), "was", "were")
+        reason = f"{name_partitions(truncated)} {verb} truncated while being read"
+        yield Gap(GapKind.TRUNCATED, topic, reason, truncated)
     unread = tuple(
-        place.partition for place in selected if not (_is_scanned(place) or place.trouble or place.held_back)
+        place.partition
+        for place in selected
+        if not (_is_scanned(place) or place.trouble or place.held_back or place.was_truncated)
     )
     if unread and view.stopped not in (StopReason.DELETED, StopReason.FAILED):
         yield Gap(GapKind.UNREAD, topic, f"the end of {name_partitions(unread)} was not reached", unread)

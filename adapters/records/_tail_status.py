@@ -116,3 +116,5 @@ class PartitionPosition:
     """The requested start offset, if it is outside the log."""
     why_start_unknown: str | None = None
     """The reason that the offset for the start time is unknown."""
+    was_truncated: bool = False
+    """Whether the log lost its end during the read, so that records may have been removed or skipped."""

@@ -129,6 +129,8 @@ class MixedRecords(Sequence[Record]):
 
 def _count_older(records: Iterable[Record], at_ms: int) -> int:
     """Return the number of records with a timestamp before `at_ms`, without creating `Record` objects."""
+    if isinstance(records, ChainedRecords):
+        return sum(_count_older(part, at_ms) for part in records._parts)
     items: Iterable[Record | RawRecord] = records
     if isinstance(records, LazyRecords):
         items = records.raws

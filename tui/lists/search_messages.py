@@ -32,7 +32,7 @@ def describe_search_scope(view: TailSnapshot) -> str:
     """Describe how many partitions and topics a search reads, such as `12 of 144 partitions in 12 topics`."""
     topics = view.topics or (view,)
     read, total = (
-        sum(len(topic.partitions_read) for topic in topics),
+        sum(len(topic.account.partitions_read) for topic in topics),
         sum(len(topic.places) for topic in topics),
     )
     partitions = counted(total, "partition") if read == total else f"{read:,} of {total:,} partitions"

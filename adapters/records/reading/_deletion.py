@@ -27,6 +27,8 @@ class DeletionEvidence:
     def __init__(self) -> None:
         self.replicas: frozenset[int] = frozenset()
         """The brokers that held the topic's replicas when it was last described."""
+        self.was_gone = False
+        """Whether both the leaders and the broker that described the topic have lacked it, without an outage."""
         self._witness: Address | None = None
         self._responded_at = 0.0
         self._is_uninterrupted = False
@@ -42,7 +44,7 @@ class DeletionEvidence:
         """Record that a broker has described the topic."""
         self.replicas = frozenset(replica for partition in topic.partitions for replica in partition.replicas)
         self._witness, self._responded_at = broker, now
-        self._is_uninterrupted, self._loaded_since = True, None
+        self._is_uninterrupted, self._loaded_since, self.was_gone = True, None, False
 
     def missing(self, broker: Address | None, now: float) -> None:
         """Record that a broker does not know the topic."""
@@ -52,7 +54,7 @@ class DeletionEvidence:
 
     def interrupted(self) -> None:
         """Record that a connection was lost, so that brokers may have restarted."""
-        self._is_uninterrupted, self._loaded_since = False, None
+        self._is_uninterrupted, self._loaded_since, self.was_gone = False, None, False
 
     def is_check_due(self, now: float) -> bool:
         """Return whether to list all topics again, which is expensive on a large cluster."""

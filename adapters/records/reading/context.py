@@ -178,7 +178,7 @@ class TailContext:
     def reset_counts(self, looked_through: int) -> None:
         """Reset the counters after a change of filter or start. `looked_through` counts the refiltered records."""
         self.seen, self.matched = looked_through, self.receiver.shown
-        self.older = self.count_older(self.receiver.window())
+        self.older = sum(map(self.count_older, self.receiver.window().chunks))
         self.filter_revision += 1
         self.is_dirty = True
 
@@ -188,10 +188,10 @@ class TailContext:
         return _count_older(records, start.at_ms) if isinstance(start, Since) else 0
 
     def _clear_losses(self) -> None:
-        """Reset the counts of deleted and corrupt data, which reading again will count again."""
-        self.lost = self.damaged = 0
+        """Clear the record of deleted, corrupt and undecodable data, which reading again will find again."""
+        self.lost, self.damaged, self.has_undecoded = 0, 0, False
         for cursor in self.cursors.values():
-            cursor.lost = cursor.damaged = 0
+            cursor.lost, cursor.damaged, cursor.was_truncated = 0, 0, False
 
     def reset_positions(self) -> None:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""

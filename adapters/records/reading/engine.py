@@ -177,6 +177,8 @@ class TailEngine:
             self._refreshed_at = _loop_time()
         if topic is None:
             await self._handle_unknown_topic()
+        elif topic.id is None and self._was_seen_deleted():
+            self._finish_recreated()
         else:
             self._unknown_since, context.has_lost_connection = None, False
             self._deletion.found(topic, self._lookup.responder, _loop_time())
@@ -197,7 +199,9 @@ class TailEngine:
         if context.has_lost_connection:
             context.has_lost_connection = False
             self._deletion.interrupted()
-        if not self._deletion.is_witnessed:
+        if self._deletion.is_witnessed:
+            self._deletion.was_gone |= self._is_unserved()
+        else:
             self._set_outage("the brokers do not report the topic, and may still be starting")
         if now - self._unknown_since < _UNKNOWN_TOPIC_GRACE_S:
             return
@@ -208,16 +212,27 @@ class TailEngine:
 
     async def _is_deleted(self) -> bool:
         """Return whether there is evidence that the topic, which a broker does not know, was deleted."""
-        deletion, cursors = self._deletion, self.state.cursors.values()
-        fetched = [cursor for cursor in cursors if cursor.is_read and not cursor.is_done]
-        if not (fetched and all(map(self._is_blocked, fetched))):
-            return False  # A leader still serves it.
+        deletion = self._deletion
+        if not self._is_unserved():
+            return False
         if deletion.is_witnessed:
             return True
         if not (deletion.replicas <= self._lookup.live_brokers and deletion.is_check_due(_loop_time())):
             return False
         knows_others = await self._lookup.knows_only_other_topics()
         return deletion.confirms(_loop_time(), knows_other_topics=knows_others)
+
+    def _is_unserved(self) -> bool:
+        """Return whether partitions remain to be read, and no leader serves any of them."""
+        fetched = [cursor for cursor in self.state.cursors.values() if cursor.is_read and not cursor.is_done]
+        return bool(fetched) and all(map(self._is_blocked, fetched))
+
+    def _was_seen_deleted(self) -> bool:
+        """Return whether a topic that was just found had been deleted, which only this can show without topic IDs."""
+        return self._deletion.was_gone and not self.state.has_lost_connection
+
+    def _finish_recreated(self) -> None:
+        self.state.finish(StopReason.DELETED, f"Topic {self.state.spec.topic} was deleted and recreated.")
 
     def _apply_metadata(self, topic: TopicDescription) -> None:
         """Update the partition cursors from topic metadata.
@@ -226,10 +241,7 @@ class TailEngine:
         """
         context = self.state
         if context.cursors and context.topic_id is not None and topic.id not in (None, context.topic_id):
-            context.finish(
-                StopReason.DELETED,
-                f"Topic {context.spec.topic} was deleted and recreated.",
-            )
+            self._finish_recreated()
             return
         context.topic_id = topic.id or context.topic_id
         before = len(context.cursors)
@@ -338,7 +350,7 @@ class TailEngine:
                     f"Partition {cursor.partition} was truncated while reading: its end offset dropped from "
                     f"{cursor.stop:,} to {cursor.high_watermark:,}."
                 )
-                cursor.stop = cursor.position
+                cursor.stop, cursor.was_truncated = cursor.position, True
         if unread := [cursor for cursor in remaining if not cursor.is_done]:
             self.state.fail(UnreadablePartitionsError(unread))
         self.state.wake.set()

@@ -91,6 +91,8 @@ class PartitionCursor:
     """The number of offsets that were deleted before they could be read."""
     damaged: int = 0
     """The number of batches that could not be read."""
+    was_truncated: bool = False
+    """Whether the log has lost its end since reading began."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -210,6 +212,7 @@ class PartitionCursor:
             self.damaged,
             self.missing_start,
             self.why_start_unknown,
+            self.was_truncated,
         )
 
 

@@ -119,7 +119,7 @@ def _clamp_position(context: TailContext, cursor: PartitionCursor, first: int, e
             "they could be read."
         )
     elif before > end:
-        cursor.position, cursor.last_epoch = end, -1
+        cursor.position, cursor.last_epoch, cursor.was_truncated = end, -1, True
         context.note(
             f"Partition {cursor.partition} was truncated to offset {end:,}, which removed records that were "
             "already read."

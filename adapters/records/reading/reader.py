@@ -381,6 +381,7 @@ class BrokerReader:
             "from that offset onward no longer exist."
         )
         cursor.position, cursor.last_epoch = min(cursor.position or end, end), NOTHING
+        cursor.was_truncated = True
 
     async def _wait_out_throttle(self, seconds: float) -> None:
         """Report that the broker throttled this client, and sleep for the throttle time."""

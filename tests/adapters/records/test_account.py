@@ -24,6 +24,7 @@ from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, Offset, Since
 from ktui.tui.cli.records.tail_counts import count_output
 from ktui.tui.cli.records.tail_json import summary_document
+from ktui.tui.cli.records.tail_text import tail_summary
 from ktui.tui.views.tail.lines import counts_line, empty_list_message
 from ktui.widgets.text.cells import plain
 from tests.support.clusters.log_cluster import NOW_MS, FakePartition, LogCluster
@@ -113,6 +114,37 @@ def test_a_healthy_topic_is_complete(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_an_offline_partition_is_not_listed_as_read(monkeypatch: pytest.MonkeyPatch) -> None:
     view = read(cluster_with(take_offline), SEARCH, monkeypatch)
     assert summary_document(view, StopReason.FAILED)["partitions_read"] == [0]
+
+
+def test_the_text_of_a_search_omits_an_offline_partition(monkeypatch: pytest.MonkeyPatch) -> None:
+    view = read(cluster_with(take_offline), replace(SEARCH, topic="t*"), monkeypatch)
+    assert "1 of 2 partitions" in tail_summary(view, StopReason.FAILED)
+
+
+def test_a_search_is_incomplete_until_every_topic_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+    healthy = follow(cluster_with(lambda _: None), SEARCH, monkeypatch)
+    pending = TailSnapshot(replace(healthy.spec, topic="u"))
+    view = TailSnapshot(replace(healthy.spec, topic="t,u"), topics=(healthy, pending))
+    assert summary(view) == (False, [("unread", [])])
+
+
+def test_a_failure_is_named_beside_an_unavailable_partition(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = cluster_with(take_offline)
+    cluster.denied.add("t")
+    assert summary(follow(cluster, SEARCH, monkeypatch)) == (False, [("unavailable", [1]), ("failed", [])])
+
+
+def test_undecodable_data_is_no_gap_after_the_filter_is_removed(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def run() -> list[bool]:
+        cluster = cluster_with(lambda log: log.append([(b"k", b"\0\0\0\0\7avro")]))
+        tail, results = await start_tail(cluster, TailSpec("t", EARLIEST, parse_filter(".a=1", 0))), []
+        for _ in range(2):
+            await asyncio.sleep(2)
+            results.append(tail.view.is_complete)
+            tail.want(replace(tail.spec, filter=parse_filter("", 0)))
+        return results
+
+    assert run_virtual(run(), monkeypatch) == [False, True]
 
 
 def test_a_limit_leaves_a_search_complete_but_not_a_count(monkeypatch: pytest.MonkeyPatch) -> None:

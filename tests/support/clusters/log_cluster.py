@@ -182,6 +182,10 @@ class LogCluster:
         """The timestamp of each lookup in a partition, other than for its start or end."""
         self.versions = dict(_VERSIONS)
 
+    def disable_topic_ids(self) -> None:
+        """Use the requests of Kafka 2.6, which identify a topic only by its name."""
+        self.versions |= {ApiKey.METADATA: VersionRange(9, 9), ApiKey.FETCH: VersionRange(11, 11)}
+
     def create(self, name: str, partitions: int = 1) -> list[FakePartition]:
         self.topics[name] = [FakePartition() for _ in range(partitions)]
         self.topic_ids[name] = (max(map(int.from_bytes, self.topic_ids.values()), default=1) + 1).to_bytes(16)
@@ -263,14 +267,18 @@ class LogCluster:
             self.throttled_fetches += 1
             return {"throttle_time": timedelta(milliseconds=int(throttle_s * 1000) + 1)}
         (topic,) = request.topics
-        name = next((name for name, id in self.topic_ids.items() if id == topic.topic_id.bytes), None)
+        if hasattr(topic, "topic_id"):
+            name = next((name for name, id in self.topic_ids.items() if id == topic.topic_id.bytes), None)
+            identity = {"topic_id": topic.topic_id}
+        else:
+            name, identity = topic.topic if topic.topic in self.topics else None, {"topic": topic.topic}
         parts = [
             {"partition_index": one.partition, **self._read(broker, name, one, request)}
             for one in topic.partitions
         ]
         if not any(part.get("records") or part.get("error_code") for part in parts):
             await asyncio.sleep(request.max_wait.total_seconds())
-        return {"responses": [{"topic_id": topic.topic_id, "partitions": parts}]}
+        return {"responses": [{**identity, "partitions": parts}]}
 
     def _read(self, broker: int, name: str | None, wanted: Any, request: Any) -> Mapping[str, Any]:
         is_committed, wait_s = request.isolation_level, request.max_wait.total_seconds()

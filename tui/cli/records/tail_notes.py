@@ -24,7 +24,8 @@ class LiveNotes:
     def __init__(self) -> None:
         self._reported: tuple[str, ...] = ()
         self._quiet_until: dict[str, float] = {}
-        self._failing_since: float | None = None
+        self._failing_since: dict[tuple[str, int], float] = {}
+        """When each partition began to fail. The time is infinite once the failure has been reported."""
         self._outage_topics: frozenset[str] = frozenset()
         """The topics whose outage has been reported."""
         self._reported_gaps: set[str] = set()
@@ -42,20 +43,21 @@ class LiveNotes:
                 self._quiet_until[shape] = now + _REPEAT_S
                 notes.append(note)
         self._reported = view.notes
-        messages = [*notes, *self._lasting_messages(view), *self._transaction_messages(view, now)]
-        return [*dict.fromkeys(messages), *self._outage_messages(view, now)]
+        return [
+            *notes,
+            *self._lasting_messages(view, notes),
+            *self._transaction_messages(view, now),
+            *self._outage_messages(view, now),
+        ]
 
-    def _lasting_messages(self, view: TailSnapshot) -> list[str]:
+    def _lasting_messages(self, view: TailSnapshot, notes: list[str]) -> list[str]:
         """Return what is reported only once: a different start, a topic that is no longer read, and older records."""
         account = view.account
         # The summary follows at once if the whole tail has ended.
         ended = (GapKind.TOPIC_DELETED, GapKind.FAILED) if view.stopped is None else ()
-        messages = [
-            gap.message
-            for gap in account.of_kind(*START_GAPS, *ended)
-            if gap.message not in self._reported_gaps
-        ]
-        self._reported_gaps.update(messages)
+        gaps = [gap for gap in account.of_kind(*START_GAPS, *ended) if gap.message not in self._reported_gaps]
+        self._reported_gaps.update(gap.message for gap in gaps)
+        messages = [gap.message for gap in gaps if not gap.repeats(notes)]
         if account.older_note and not self._has_reported_older:
             self._has_reported_older = True
             messages.append(account.older_note)
@@ -78,16 +80,22 @@ class LiveNotes:
         running = {
             topic.spec.topic for topic in view.topics or (view,) if not (topic.stopped or view.stopped)
         }
-        failing = [gap for gap in view.account.of_kind(GapKind.UNAVAILABLE) if gap.topic in running]
-        if not failing:
-            has_resumed = bool(self._outage_topics & running)
-            self._failing_since, self._outage_topics = None, frozenset()
+        causes = {
+            (gap.topic, partition): gap.cause
+            for gap in view.account.of_kind(GapKind.UNAVAILABLE)
+            if gap.topic in running
+            for partition in gap.partitions
+        }
+        self._failing_since = {key: self._failing_since.get(key, now) for key in causes}
+        if not causes:
+            has_resumed, self._outage_topics = bool(self._outage_topics & running), frozenset()
             return ["Reading has resumed."] if has_resumed else []
-        if self._failing_since is None:
-            self._failing_since = now
-        unreported = [gap for gap in failing if gap.topic not in self._outage_topics]
-        if not unreported or now - self._failing_since < _GRACE_S:
+        if all(now - since < _GRACE_S for since in self._failing_since.values()):
             return []
-        self._outage_topics |= {gap.topic for gap in unreported}
-        first, more = unreported[0], and_more(sum(len(gap.partitions) for gap in unreported) - 1)
-        return [f"Cannot read partition {first.topic}-{first.partitions[0]}{more}: {first.cause}. Retrying."]
+        # One message covers the partitions that began to fail at about the same time.
+        unreported = [key for key, since in self._failing_since.items() if since != inf]
+        first = min(unreported, key=self._failing_since.__getitem__)
+        self._failing_since |= dict.fromkeys(unreported, inf)
+        self._outage_topics |= {topic for topic, _ in unreported}
+        more = and_more(len(unreported) - 1)
+        return [f"Cannot read partition {first[0]}-{first[1]}{more}: {causes[first]}. Retrying."]

@@ -417,14 +417,13 @@ def _print_summary(view: TailSnapshot, stopped: StopReason, *, as_json: bool) ->
 
 def _gap_messages(view: TailSnapshot) -> list[str]:
     """Return the messages of the gaps that the notes and the summary line do not already contain."""
-    notes = {note.casefold() for note in (*view.notes, view.sentence or "")}
     ending = view.sentence or ""
     has_ended_early = view.stopped is not StopReason.END and view.spec.query.is_plain
     implied = _SUMMARIZED_GAPS if has_ended_early else {GapKind.INFERRED_PARTITION}
     messages = [
         gap.message
         for gap in view.account.gaps
-        if gap.kind not in implied and gap.message.casefold() not in notes and gap.clause not in ending
+        if gap.kind not in implied and not gap.repeats((*view.notes, ending)) and gap.clause not in ending
     ]
     omitted = len(messages) - _MAX_GAP_LINES
     return (

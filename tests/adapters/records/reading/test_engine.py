@@ -75,6 +75,7 @@ def test_a_tail_with_an_end_ends_where_the_log_was_cut_before_it(monkeypatch: py
     assert tail.state._notes == [
         "Partition 0 was truncated while reading: its end offset dropped from 100 to 90."
     ]
+    assert cursor.was_truncated
 
 
 @pytest.mark.parametrize(("records_per_response", "count"), [(500, 300), (5, 150)])

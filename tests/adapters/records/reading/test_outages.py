@@ -22,10 +22,15 @@ from tests.support.virtual_time import run_virtual
 
 
 def with_tail(
-    scenario: Callable[[LogCluster, LiveTail], Awaitable[None]], monkeypatch: pytest.MonkeyPatch
+    scenario: Callable[[LogCluster, LiveTail], Awaitable[None]],
+    monkeypatch: pytest.MonkeyPatch,
+    *,
+    has_topic_ids: bool = True,
 ) -> None:
     async def run() -> None:
         cluster = LogCluster()
+        if not has_topic_ids:
+            cluster.disable_topic_ids()
         cluster.create("t")[0].append([(b"k", b"before")])
         tail = await start_tail(cluster, TailSpec("t", EARLIEST))
         await asyncio.sleep(2)
@@ -41,7 +46,10 @@ async def restart_without_topics(cluster: LogCluster) -> None:
     cluster.topics, cluster.topic_ids, cluster.unreachable = {}, {}, set()
 
 
-def test_a_tail_waits_for_brokers_to_load_its_topic(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("has_topic_ids", [True, False])
+def test_a_tail_waits_for_brokers_to_load_its_topic(
+    has_topic_ids: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
         stored = cluster.topics, cluster.topic_ids
         await restart_without_topics(cluster)
@@ -55,7 +63,7 @@ def test_a_tail_waits_for_brokers_to_load_its_topic(monkeypatch: pytest.MonkeyPa
         assert [record.value for record in tail.view.window] == [b"before", b"after"]
         assert (tail.view.is_complete, footnote_lines(tail.view, None)) == (True, ())
 
-    with_tail(scenario, monkeypatch)
+    with_tail(scenario, monkeypatch, has_topic_ids=has_topic_ids)
 
 
 def test_a_topic_that_arrives_after_the_others_is_not_deleted(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -118,5 +126,58 @@ def test_each_recreated_topic_of_a_search_is_reported_once(monkeypatch: pytest.M
         summary = summary_document(search.view, StopReason.INTERRUPT)
         assert summary["complete"] is False
         assert [topic["read_through"] for topic in summary["topics"]] == [True, False, False]
+
+    run_virtual(run(), monkeypatch)
+
+
+def test_a_quick_recreation_is_reported_without_topic_ids(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+        del cluster.topics["t"]
+        await asyncio.sleep(0.9)
+        cluster.create("t")[0].append([(b"k", b"skipped"), (b"k", b"read")])
+        await asyncio.sleep(5)
+        assert tail.view.stopped is StopReason.DELETED
+        assert "recreated" in str(tail.view.sentence)
+
+    with_tail(scenario, monkeypatch, has_topic_ids=False)
+
+
+def test_a_log_that_is_replaced_by_a_shorter_one_leaves_a_gap(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+        cluster.topics["t"][0].append([(b"k", b"old")] * 9)
+        await asyncio.sleep(2)
+        cluster.create("t")[0].append([(b"k", b"skipped")] * 3)
+        await asyncio.sleep(5)
+        summary = summary_document(tail.view, StopReason.INTERRUPT)
+        assert (summary["complete"], [gap["kind"] for gap in summary["gaps"]]) == (False, ["truncated"])
+        tail.want(tail.spec.beginning_at(EARLIEST))
+        await asyncio.sleep(5)
+        assert (tail.view.is_complete, len(tail.view.window)) == (True, 3)
+
+    with_tail(scenario, monkeypatch, has_topic_ids=False)
+
+
+def test_an_interrupt_does_not_hide_a_recreation(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def scenario(cluster: LogCluster, tail: LiveTail) -> None:
+        cluster.create("t")
+        await asyncio.sleep(6)
+        gaps = summary_document(tail.view, StopReason.INTERRUPT)["gaps"]
+        assert [gap["kind"] for gap in gaps] == ["topic-deleted"]
+
+    with_tail(scenario, monkeypatch)
+
+
+def test_a_removed_acl_is_reported_once_and_is_not_a_deletion(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def run() -> None:
+        cluster, notes = LogCluster(), LiveNotes()
+        for name in ("kept", "t"):
+            cluster.create(name)
+        search = await start_search(cluster, TailSpec("kept,t"), lambda _: None)
+        await asyncio.sleep(2)
+        cluster.denied.add("t")
+        await asyncio.sleep(2)
+        (message,) = notes.take(search.view, 0)
+        assert "Read on topic t" in message
+        assert [gap.kind for gap in search.view.account.gaps] == ["failed"]
 
     run_virtual(run(), monkeypatch)

@@ -227,6 +227,7 @@ async def test_a_log_that_was_cut_back() -> None:
     assert reader._process_response(answer(diverged_at=100), [cursor]) == []
     assert (cursor.position, cursor.last_epoch) == (100, -1)
     assert "truncated to offset 100" in run.view().notes[0]
+    assert [gap.kind for gap in run.view().account.gaps] == ["truncated"]
 
 
 async def test_a_follower_that_is_nearer() -> None:

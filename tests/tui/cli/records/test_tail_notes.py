@@ -46,3 +46,12 @@ def test_only_a_transaction_that_stays_open_is_reported() -> None:
     taken = [notes.take(blocked_at(offset), now) for offset, now in ((1, 0), (2, 40), (2, 80), (2, 120))]
     assert [len(messages) for messages in taken] == [0, 0, 1, 0]
     assert "partition 2" in taken[2][0]
+
+
+def test_an_offline_partition_does_not_hide_a_later_outage() -> None:
+    notes = LiveNotes()
+    both = replace(FAILING, places=[*FAILING.places, PartitionPosition(3, 0, 0, 0, True, trouble="refused")])
+    views = [FAILING, FAILING, both, FAILING, both, both, both, FAILING, both, both]
+    taken = [" ".join(notes.take(view, 5 * step)) for step, view in enumerate(views)]
+    reported = {step: text.split()[3] for step, text in enumerate(taken) if text}
+    assert reported == {1: "orders-2:", 5: "orders-3:", 9: "orders-3:"}
