@@ -56,6 +56,7 @@ def test_naming_a_running_node_is_a_mismatch(truth: ClusterTruth, advice: str) -
         (checks.partitions, "usual 0 1 1 2✕ 3 2/3 at min ISR", "usual 0 1 1 2✕ 3 2/3 under min ISR"),
         (checks.problems, "broker 2 is missing", "broker 2 is missing\nbroker 3 is catching up"),
         (checks.remembered_problems, "", "broker 2 keeps dropping out"),
+        (checks.remembered_problems, "", "broker 3 has an empty disk"),
         (health_checks.header, "broker 2 is missing", "1 partition is offline"),
         (health_checks.overview, "│ under-replicated 1\n│ at min ISR 1", "│ at min ISR 1"),
         (health_checks.topics, " usual  1  3  2  1 at min ISR", " usual  1  3  2  ok"),

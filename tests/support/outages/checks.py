@@ -169,7 +169,7 @@ def remembered_problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
     flapping = set(map(int, re.findall(r"broker (\d+) keeps dropping out", screen)))
     if not {truth.flapping} - {None} <= flapping <= truth.suspects():
         yield f"flapping brokers: shown {flapping}, really {truth.flapping}"
-    emptied = set(map(int, re.findall(r"(\d+) has a new(?:, empty)? disk", screen)))
+    emptied = set(map(int, re.findall(r"(\d+) has (?:a new|an empty) disk", screen)))
     # Only KRaft has the directory IDs that reveal a new disk.
     yield from _expect("emptied disks", emptied, {truth.emptied} - {None} if truth.voters else set())
 
