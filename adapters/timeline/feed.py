@@ -158,6 +158,8 @@ class TimelineFeed(ReducerObserver):
 
 def _recoverable_shares(snapshot: ClusterSnapshot) -> Shares:
     """Return the brokers' shares without the replicas that wait for another broker to bring a partition online."""
+    if not snapshot.topics.health.offline:
+        return snapshot.shares  # Counting deficits would scan every unhealthy topic.
     shares = dict(snapshot.shares)
     for deficit, count in count_deficits(snapshot.topics).items():
         if deficit.which is PartitionClass.OFFLINE:
