@@ -64,10 +64,6 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.CERTIFICATE_ENDS: 3_600,
 }
 """How long each kind of problem must last before its alert fires. Other kinds are notes and never alert."""
-_CRITICAL_PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
-    ProblemKind.BROKER_CATCHING_UP: PENDING_PERIODS_S[ProblemKind.UNDER_MIN_ISR],
-}
-"""The pending periods of kinds that stand for other problems when they are critical, and must not delay those."""
 BLIND_PENDING_S: Final = 30.0
 PARTLY_BLIND_PENDING_S: Final = 300.0
 
@@ -153,6 +149,7 @@ def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sig
         for connector in picture.connectors.unhealthy
         if connector.group is not None
     }
+    flapping = {problem.about.broker for problem in picture.problems.of(ProblemKind.BROKER_FLAPPING)}
     for problem in picture.problems.problems:
         if problem.affects_health and problem.kind in PENDING_PERIODS_S:
             about, is_broker_down = problem.about, problem.kind in _BROKER_KINDS
@@ -171,8 +168,19 @@ def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sig
                 is_planned=is_broker_down and about.broker in leaving,
                 is_capped=about.group is not None or about.connector is not None,
                 related=() if sink_group is None else ((ProblemKind.GROUP_STUCK, sink_group),),
-                critical_hold_s=_CRITICAL_PENDING_PERIODS_S.get(problem.kind),
+                critical_hold_s=_critical_pending_period_s(problem, flapping),
             )
+
+
+def _critical_pending_period_s(problem: Problem, flapping: Container[int | None]) -> float | None:
+    """Return the total time for which a problem may be critical, if its own pending period would hide an outage.
+
+    The warning for a broker that catches up takes minutes, and each drop of a flapping broker is too short to escalate.
+    """
+    is_drop = problem.kind in _BROKER_KINDS and problem.about.broker in flapping
+    if is_drop or problem.kind is ProblemKind.BROKER_CATCHING_UP:
+        return PENDING_PERIODS_S[ProblemKind.UNDER_MIN_ISR]
+    return None
 
 
 def blind_sighting(reason: str) -> Sighting:

@@ -174,6 +174,7 @@ class AlertTracker:
             cause.absent_from, self.is_changed = shifted(cause.absent_from), True
         self._steady = {name: (severity, at + step_s) for name, (severity, at) in self._steady.items()}
         self._warning_since = {name: at + step_s for name, at in self._warning_since.items()}
+        self._critical = {name: (total_s, at + step_s) for name, (total_s, at) in self._critical.items()}
 
     def resolve_ignored(self, is_ignored: Callable[[str], bool], now: float) -> list[Alert]:
         """Resolve and return the alerts whose kind or key the user ignores."""

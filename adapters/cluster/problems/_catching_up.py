@@ -38,7 +38,10 @@ from ktui.adapters.problems.model import (
 MIN_TOPICS: Final = 2
 """The number of lagging topics that makes their broker the problem. A single one may just be too busy."""
 ESTABLISHED_AFTER_S: Final = 20.0
-"""After this time, the broker stays the problem until its last topic is in sync. No alert fires earlier."""
+"""Once a broker has lagged for this long, it stays the problem until its last topic is in sync.
+
+No alert fires earlier. Each switch between the broker and a topic would restart the alert's pending period.
+"""
 
 
 class _LaggingTopic(NamedTuple):
@@ -60,16 +63,14 @@ class _LaggingTopic(NamedTuple):
         )
 
 
-class _CatchUp(NamedTuple):
-    first_seen_at: float
-    since: float | None
-
-
 class CatchUpProblems:
     """A check of the partitions that no down broker explains, which remembers the brokers that are catching up."""
 
     def __init__(self) -> None:
-        self._running: dict[int, _CatchUp] = {}
+        self._lagging_from: dict[int, float] = {}
+        """When each broker was first seen out of sync, even in a single topic."""
+        self._running: dict[int, float | None] = {}
+        """The brokers that are reported as catching up, each with the start time if it is known."""
 
     def check(self, snapshot: ClusterSnapshot, limits: ProblemLimits, now: float) -> Iterator[Problem]:
         """Yield a problem for each unhealthy topic, and one for each broker that explains several of them."""
@@ -83,8 +84,8 @@ class CatchUpProblems:
         before, self._running = self._running, {}
         for broker in sorted(suspects):
             if own := [topic for topic in explained.values() if broker in topic.brokers]:
-                self._running[broker] = before.get(broker) or _CatchUp(now, _earliest_start(own))
-                yield _broker_problem(snapshot, broker, own, self._running[broker].since)
+                self._running[broker] = before[broker] if broker in before else _earliest_start(own)
+                yield _broker_problem(snapshot, broker, own, self._running[broker])
         for topic in topics:
             if topic.problem.key in explained:
                 yield _with_causes(topic, suspects)
@@ -94,14 +95,15 @@ class CatchUpProblems:
                 yield topic.problem
 
     def _select_brokers(self, lagging: Sequence[_LaggingTopic], now: float) -> set[int]:
-        """Return the brokers that lag in several topics, or that did so for long enough to have raised an alert."""
+        """Return the brokers that lag in several topics, or that did so and have lagged long enough to alert."""
         counts: Counter[int] = Counter()
         for topic in lagging:
             counts.update(dict.fromkeys(topic.brokers, 1 if topic.problem.about.topic else MIN_TOPICS))
+        self._lagging_from = {broker: self._lagging_from.get(broker, now) for broker in counts}
         established = (
             broker
-            for broker, seen in self._running.items()
-            if now - seen.first_seen_at >= ESTABLISHED_AFTER_S
+            for broker, first_seen_at in self._lagging_from.items()
+            if broker in self._running and now - first_seen_at >= ESTABLISHED_AFTER_S
         )
         return {broker for broker, count in counts.items() if count >= MIN_TOPICS}.union(established)
 

@@ -41,6 +41,10 @@ class _Flapping(NamedTuple):
     drops: Sequence[float]
     """The times of the drops within `WINDOW_S` before the latest."""
 
+    def is_current(self, now: float) -> bool:
+        """Return whether the latest drop is too recent for the broker to count as stable."""
+        return 0 <= now - self.drops[-1] < STABLE_AFTER_S
+
 
 class FlappingBrokers:
     """A record of when each broker dropped out without announcing a shutdown."""
@@ -67,7 +71,8 @@ class FlappingBrokers:
     def _note_drop(self, broker: int, now: float) -> None:
         recent = (at for at in self._drops.get(broker, ()) if 0 <= now - at < WINDOW_S)
         drops = self._drops[broker] = [*recent, now]
-        if (known := self._flapping.get(broker)) is not None:
+        known = self._flapping.get(broker)
+        if known is not None and known.is_current(now):
             self._flapping[broker] = _Flapping(known.since, drops)
         elif len(drops) >= MIN_DROPS:
             self._flapping[broker] = _Flapping(drops[0], drops)
@@ -77,7 +82,7 @@ class FlappingBrokers:
         self._flapping = {
             broker: flapping
             for broker, flapping in self._flapping.items()
-            if 0 <= now - flapping.drops[-1] < STABLE_AFTER_S and snapshot.broker(broker) is not None
+            if flapping.is_current(now) and snapshot.broker(broker) is not None
         }
         deadlines = (
             flapping.drops[-1] + delay_s

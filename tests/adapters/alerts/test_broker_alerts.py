@@ -74,3 +74,30 @@ def test_a_cut_off_broker_is_one_alert_whichever_broker_supplies_the_metadata() 
     fresh = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.FENCED}, faults=faults)
 
     assert alerts(300, lambda at: stale if at < 100 else fresh) == [(60, "red broker-cut-off:3")]
+
+
+def test_a_topic_that_stays_out_of_sync_alerts_although_another_lags_now_and_then() -> None:
+    changes = alerts(600, lambda at: LAGGING if at % 120 >= 110 else ONE_LAGGING)
+
+    assert changes == [(410, "amber broker-catching-up:3")]
+
+
+def test_short_drops_that_reject_writes_become_critical_while_the_broker_flaps() -> None:
+    rejecting = cluster(with_isr("a", (1, 2), min_isr=3), states={3: BrokerState.MISSING})
+
+    changes = alerts(600, lambda at: rejecting if at % 40 >= 30 else HEALTHY)
+
+    assert [alert for _, alert in changes] == ["amber broker-flapping:3", "red broker-missing:3"]
+    assert changes[-1][0] <= 280  # Seven drops of ten seconds
+
+
+def test_a_step_of_the_clock_does_not_count_as_time_in_which_writes_were_rejected() -> None:
+    state = ClusterState(REJECTING, problems=ProblemDetector().check(REJECTING, now=NOW))
+    tracker, sightings = AlertTracker("prod"), list(problem_sightings(state, lambda _: {}))
+    for second in range(20):
+        tracker.update(sightings, lambda *_: False, NOW + second)
+
+    tracker.shift_clock(40)
+
+    assert tracker.update(sightings, lambda *_: False, NOW + 60) == []
+    assert len(tracker.update(sightings, lambda *_: False, NOW + 70)) == 1

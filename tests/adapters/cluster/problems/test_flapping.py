@@ -61,3 +61,10 @@ def test_restarts_and_lost_connections_are_not_flapping(
     count: int, states: tuple[ClusterSnapshot, ...], period_s: float
 ) -> None:
     assert counted(after_cycles(count, *states, period_s=period_s).check(HEALTHY, now=NOW + 10)) == []
+
+
+def test_one_drop_after_a_long_sleep_does_not_continue_the_flapping() -> None:
+    detector = after_cycles(4, DOWN)
+    detector.check(HEALTHY, now=NOW + 10)
+
+    assert counted(detector.check(DOWN, now=NOW + 7_200)) == ["amber broker-missing:2"]
