@@ -24,8 +24,8 @@ from ktui.adapters.common.formats import and_more
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
 
 _LOSS_KINDS: Final = (ProblemKind.UNCLEAN_ELECTION, ProblemKind.PARTITIONS_OFFLINE)
-_ELECTION_WITHIN_S: Final = 120.0
-"""An unclean election of the broker is part of its return if it happens within this time."""
+_RETURN_S: Final = 120.0
+"""An unclean election or an offline partition is part of the broker's return if it begins within this time."""
 
 
 class _Disk(NamedTuple):
@@ -190,10 +190,10 @@ def _is_consequence(other: Problem, snapshot: ClusterSnapshot, disk: Problem) ->
         return False
     indexes = (index for index in other.about.partitions if index < topic.partition_count)
     partitions = [partition_at(topic.table, index) for index in indexes]
+    delay_s = (other.since or 0.0) - (disk.since or 0.0)
     if other.kind is ProblemKind.PARTITIONS_OFFLINE:
-        return all(broker in partition.replicas for partition in partitions)
-    is_on_return = abs((other.since or 0.0) - (disk.since or 0.0)) <= _ELECTION_WITHIN_S
-    return is_on_return and all(partition.leader == broker for partition in partitions)
+        return delay_s <= _RETURN_S and all(broker in partition.replicas for partition in partitions)
+    return abs(delay_s) <= _RETURN_S and all(partition.leader == broker for partition in partitions)
 
 
 def _reason(broker: Broker, replacement: _Replacement) -> str:

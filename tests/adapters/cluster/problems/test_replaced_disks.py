@@ -93,6 +93,15 @@ def test_a_replaced_disk_explains_a_partition_that_stays_offline() -> None:
     assert (problem.key, problem.effect.offline, problem.effect.may_have_lost) == (KEY, 1, 1)
 
 
+def test_a_replaced_disk_does_not_explain_a_partition_that_goes_offline_later() -> None:
+    detector = following(ORDERS, SOLO)
+    detector.check(cluster(ORDERS, SOLO, replicas=ON_NEW_DISK), now=NOW)
+    offline = topic("orders", [partition(0, (1, 2, 3), (1,), leader=-1)])
+    later = cluster(offline, SOLO, replicas=ON_NEW_DISK, problem_since={("orders", 0): NOW + 600})
+
+    assert counted(detector.check(later, now=NOW + 600)) == ["red partitions-offline:orders", f"red {KEY}"]
+
+
 def test_another_cluster_or_a_duplicate_process_is_no_replaced_disk() -> None:
     recreated = cluster(ORDERS, replicas=ON_NEW_DISK, cluster_id="other")
     duplicated = cluster(ORDERS, replicas=[replica(3, OLD_DISK, age_s=0.4), *ON_NEW_DISK])
