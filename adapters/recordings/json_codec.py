@@ -19,7 +19,7 @@ from enum import Enum
 from functools import cache
 from typing import Any, Final, NamedTuple, TypeVar, Union, get_args, get_origin, get_type_hints
 
-from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.common.errors import FailureKind, ProtocolError
 from ktui.adapters.recordings.stored_names import NEVER_WRITTEN, PORTABLE_BYTES, STORED_NAMES
 
 Plain = Any
@@ -63,6 +63,8 @@ def codec_for(hint: Any) -> Codec:
         return _mapping_codec(*map(codec_for, get_args(hint)))
     if isinstance(origin, type) and issubclass(origin, Sequence | Collection):
         return _sequence_codec(codec_for(get_args(hint)[0]))
+    if hint is FailureKind:
+        return Codec(lambda kind: _stored_kind(kind).value, _stored_kind)
     if isinstance(hint, type) and issubclass(hint, Enum):
         return Codec(lambda value: value.value, cache(hint))
     if dataclasses.is_dataclass(hint):
@@ -72,6 +74,15 @@ def codec_for(hint: Any) -> Codec:
         write, read = _fixed_tuple_codec([_field_codec(hint, name, field_hint) for name, field_hint in hints])
         return Codec(write, lambda plain: hint(*read(plain)))
     raise TypeError(f"values of {hint} cannot be recorded")
+
+
+def _stored_kind(value: str) -> FailureKind:
+    """Return the kind to store or replay. ktui 0.2 cannot read an event that has a kind which it does not know.
+
+    The later kinds only choose retries and advice, which a replay does not need.
+    """
+    kind = FailureKind(value) if value in tuple(FailureKind) else FailureKind.OTHER
+    return FailureKind.OTHER if kind._is_inconclusive and kind is not FailureKind.TIMEOUT else kind
 
 
 def _identity(value: Any) -> Any:

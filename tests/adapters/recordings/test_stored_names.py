@@ -10,12 +10,14 @@ from typing import get_args, get_type_hints
 
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.cluster.reducer_checkpoint import ReducerCheckpoint
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import GroupDetail, GroupListing
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.recordings.derived.codec import _ConnectorsHeader, _GroupsHeader, _ProblemsHeader
 from ktui.adapters.recordings.documents import SourceHealth
+from ktui.adapters.recordings.json_codec import from_plain, to_plain
 from ktui.adapters.recordings.stored_names import EVENT_CLASSES, NEVER_WRITTEN, STORED_NAMES
 
 PINNED = Path(__file__).with_name("stored_schema.json")
@@ -74,3 +76,17 @@ def test_every_pinned_class_field_and_enum_value_still_exists():
 def test_connector_configs_are_never_stored():
     assert "config" in {field.name for field in fields(Connector)}
     assert "config" not in current_schema()["connector"]
+
+
+def test_failure_kinds_are_stored_as_values_that_the_released_version_reads():
+    released = (
+        "other refused timeout denied unsupported sasl ticket keytab service-principal kerberos token token-file "
+        "token-endpoint token-scope client-certificate server-certificate login-timeout"
+    )
+    for kind in FailureKind:
+        assert to_plain(kind) == (kind.value if kind.value in released.split() else "other")
+        assert from_plain(to_plain(kind), FailureKind).is_authentication == kind.is_authentication
+
+
+def test_an_unknown_failure_kind_is_read_as_other():
+    assert from_plain("from-a-later-release", FailureKind) is FailureKind.OTHER
