@@ -200,6 +200,8 @@ class ControllerChanged:
     """Whether the quorum has no leader, but is not known to have lost its majority."""
     leaderless_s: float = 0.0
     """The time since the quorum's leader last responded, in the first report that there is none."""
+    kind: FailureKind | None = None
+    """The cause that goes with `reason`, or None if there is only the text, as in older recordings."""
 
 
 @frozen

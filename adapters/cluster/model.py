@@ -338,6 +338,8 @@ class ClusterSnapshot:
     """The latest unclean election of each partition since ktui connected."""
     reported_topics: TopicMap | None = None
     """The topics as Kafka reports them, if they differ from `topics` by still listing missing brokers."""
+    controller_failure_kind: FailureKind | None = None
+    """The cause that goes with `controller_reason`, or None if there is only the text, as in older recordings."""
 
     def broker(self, broker_id: int) -> Broker | None:
         return next((broker for broker in self.brokers if broker.id == broker_id), None)
@@ -355,7 +357,13 @@ class ClusterSnapshot:
     @property
     def is_controller_unsupported(self) -> bool:
         """Return whether the controller is unknown because this is a compatible server that never reports one."""
-        return self.is_compatible_server and is_unsupported_reason(self.controller_reason)
+        return self.is_compatible_server and self._controller_failure.is_unsupported
+
+    @property
+    def _controller_failure(self) -> ReadFailure:
+        """Return why the controller is unknown. The reason is empty if the controller is known."""
+        reason = self.controller_reason or ""
+        return ReadFailure("controller", "cluster", reason, self.taken_at, kind=self.controller_failure_kind)
 
     @property
     def sees_no_topic(self) -> bool:
@@ -437,7 +445,7 @@ class ClusterSnapshot:
 _COMPARED_BY_VALUE: Final = (
     "cluster_id", "mode", "metadata_version", "sources", "controller", "controller_reason", "has_no_controller",
     "controllers", "migration", "brokers", "is_loaded", "brokers_loaded", "faults", "leader_candidates",
-    "unclean_elections",
+    "unclean_elections", "controller_failure_kind",
 )  # fmt: skip
 _COMPARED_BY_IDENTITY: Final = ("topics", "sizes", "problem_since")
 

@@ -11,6 +11,62 @@ from typing import Final
 _DENIAL: Final = re.compile(
     r"not authorized|(?:needs|requires) (?:Read|Write|Create|Delete|Alter|Describe|ClusterAction|IdempotentWrite)"
 )
+_UNSUPPORTED: Final = (
+    "the server does not support ",
+    "the server does not report this setting",
+    "the brokers do not report whether the cluster uses KRaft or ZooKeeper",
+)
+_PATH_CAUSES: Final = {
+    "too many open files": "open-files",
+    "Host key verification failed": "tunnel-ssh-host-key",
+    "Permission denied (": "tunnel-ssh-login",
+    "cannot open an SSH connection to": "tunnel-ssh-connect",
+    "no response through": "tunnel-timeout",
+    "the SSH connection to": "tunnel-ssh-lost",
+    "cannot be started": "tunnel-program",
+    "exited with status": "tunnel-command",
+    "was killed by signal": "tunnel-command",
+    "is not a valid host name, so": "tunnel-host-name",
+    "the proxy": "tunnel-proxy",
+}
+_BROKER_CAUSES: Final = {
+    **_PATH_CAUSES,
+    "belongs to cluster": "wrong-cluster",
+    "its address is unknown": "unknown-address",
+    "not valid before": "future-client-certificate",
+    "the client certificate": "rejected-client-certificate",
+    "client certificate": "client-certificate",
+    "has expired": "expired-server-certificate",
+    "not yet valid": "future-server-certificate",
+    "is not valid for": "server-certificate-name",
+    "certificate was rejected": "server-certificate",
+    "uses TLS": "tls-required",
+    "does not use TLS": "not-tls",
+    "is not enabled on this listener": "sasl-mechanism",
+    "does not use SASL": "not-sasl",
+    "may require authentication": "sasl-required",
+    "cannot get a token": "token-endpoint",
+    "token": "token",
+}
+_ZOOKEEPER_CAUSES: Final = {
+    **_PATH_CAUSES,
+    "chroot": "chroot",
+    "client certificate": "client-certificate",
+    "certificate was rejected": "server-certificate",
+    "requires TLS": "tls-required",
+    "does not use TLS": "not-tls",
+}
+
+
+def reported_cause(reason: str, *, is_zookeeper: bool) -> str | None:
+    """Return the value of a `FailureKind`, or a finer cause, for the first known fragment in the text."""
+    causes = _ZOOKEEPER_CAUSES if is_zookeeper else _BROKER_CAUSES
+    return next((cause for fragment, cause in causes.items() if fragment in reason), None)
+
+
+def reports_unsupported(reason: str) -> bool:
+    """Return whether the text says that the server lacks a feature."""
+    return any(phrase in reason for phrase in _UNSUPPORTED)
 
 
 def reports_refusal(reason: str) -> bool:

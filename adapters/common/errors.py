@@ -59,6 +59,21 @@ class FailureKind(StrEnum):
     """The server closed an unauthenticated connection at its first request, so it may require SASL."""
     OPEN_FILES = "open-files"
     """ktui has reached its limit on open files."""
+    TLS_REQUIRED = "tls-required"
+    """The peer reacted to plaintext as a TLS port does."""
+    WRONG_CLUSTER = "wrong-cluster"
+    UNKNOWN_ADDRESS = "unknown-address"
+    TUNNEL_TIMEOUT = "tunnel-timeout"
+    TUNNEL_PROGRAM = "tunnel-program"
+    """The tunnel's program cannot be started."""
+    TUNNEL_COMMAND = "tunnel-command"
+    TUNNEL_HOST_NAME = "tunnel-host-name"
+    """The destination's host name is not safe to pass to the tunnel."""
+    TUNNEL_SSH_HOST_KEY = "tunnel-ssh-host-key"
+    TUNNEL_SSH_LOGIN = "tunnel-ssh-login"
+    TUNNEL_SSH_CONNECT = "tunnel-ssh-connect"
+    TUNNEL_SSH_LOST = "tunnel-ssh-lost"
+    TUNNEL_PROXY = "tunnel-proxy"
 
     @property
     def is_authentication(self) -> bool:
@@ -68,9 +83,15 @@ class FailureKind(StrEnum):
     @property
     def _is_inconclusive(self) -> bool:
         """Return whether the cause may lie anywhere between ktui and the server."""
-        return self in (
-            self.OTHER, self.TIMEOUT, self.TUNNEL, self.CLOSED, self.NOT_TLS, self.SASL_REQUIRED, self.OPEN_FILES,
+        return self._is_tunnel or self in (
+            self.OTHER, self.TIMEOUT, self.CLOSED, self.NOT_TLS, self.TLS_REQUIRED, self.SASL_REQUIRED,
+            self.OPEN_FILES, self.WRONG_CLUSTER, self.UNKNOWN_ADDRESS,
         )  # fmt: skip
+
+    @property
+    def _is_tunnel(self) -> bool:
+        """Return whether this is `TUNNEL` or one of its more specific kinds."""
+        return self.startswith(self.TUNNEL)
 
 
 class AdapterError(Exception):
@@ -252,7 +273,7 @@ class ClusterMismatchError(ConnectError, WrongClusterError):
         clusters = f"belongs to cluster {found}, not {wanted}"
         clusters += " as required by --expect-cluster-id" if is_expected else ""
         advertised = "" if broker is None else f" (advertised by broker {broker})"
-        super().__init__(address, ConnectStep.PROTOCOL, clusters + advertised, FailureKind.OTHER)
+        super().__init__(address, ConnectStep.PROTOCOL, clusters + advertised, FailureKind.WRONG_CLUSTER)
         self.args = (f"{address}{advertised} {clusters}",)
 
     def advertised_by(self, broker: int) -> ClusterMismatchError:

@@ -220,7 +220,7 @@ class ConnectorsSnapshot:
     @property
     def is_configured(self) -> bool:
         """Return whether a Connect worker is configured."""
-        return self is not CONNECT_NOT_CONFIGURED
+        return self != CONNECT_NOT_CONFIGURED
 
     @cached_property
     def unhealthy(self) -> tuple[Connector, ...]:

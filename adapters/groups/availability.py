@@ -9,6 +9,7 @@ from typing import Final
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
 from ktui.adapters.groups.model import GroupListing
 
@@ -46,4 +47,4 @@ class Availability:
         if not count:
             return None
         reason = f"no leader for {count} of {self._count} partitions, so the groups stored there are unknown"
-        return ReadFailure(*OFFLINE_FAILURE_KEY, reason, now)
+        return ReadFailure(*OFFLINE_FAILURE_KEY, reason, now, kind=FailureKind.OTHER)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import Final
 
+from ktui.adapters.common._text_only_failures import reported_cause
 from ktui.adapters.common.address_advice import advertised_address_advice
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -17,7 +18,7 @@ from ktui.adapters.common.errors import (
     WrongClusterError,
     ZooKeeperConnectError,
 )
-from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FILES
+from ktui.adapters.common.open_files import OPEN_FILES_ADVICE
 
 _ADVICE_BY_STEP: Final = {
     ConnectStep.NAME: "check the host name and this machine's DNS settings",
@@ -51,60 +52,49 @@ _CONNECTION_LIMITS_ADVICE: Final = (
     "If the settings are right, check the broker's max.connections.per.ip, and the connection_creation_rate quota "
     "of this host"
 )
-_TUNNEL_ADVICE: Final = (
-    (
-        "Host key verification failed",
-        "connect once with ssh to verify and accept the host key",
+_PATH_ADVICE: Final[Mapping[str, str]] = {
+    FailureKind.OPEN_FILES: OPEN_FILES_ADVICE,
+    FailureKind.TUNNEL_SSH_HOST_KEY: "connect once with ssh to verify and accept the host key",
+    FailureKind.TUNNEL_SSH_LOGIN: (
+        "restart ktui or set SSH_ASKPASS, because ssh can prompt for a password only at startup"
     ),
-    (
-        "Permission denied (",
-        "restart ktui or set SSH_ASKPASS, because ssh can prompt for a password only at startup",
+    FailureKind.TUNNEL_SSH_CONNECT: "check that you can connect to this host with ssh",
+    FailureKind.TUNNEL_TIMEOUT: "check that the --via host or proxy is reachable",
+    FailureKind.TUNNEL_SSH_LOST: "ktui will reconnect automatically",
+    FailureKind.TUNNEL_PROGRAM: "install the missing program, or use a different --via value",
+    FailureKind.TUNNEL_COMMAND: "check the --via command, and that it can reach this address",
+    FailureKind.TUNNEL_HOST_NAME: "fix advertised.listeners on this broker",
+    FailureKind.TUNNEL_PROXY: "check the --via proxy, and that it is allowed to connect to this address",
+}
+"""The suggestions for failures on this machine, or of the SSH tunnel, proxy or command in front of the server."""
+_ADVICE_BY_CAUSE: Final[Mapping[str, str]] = {
+    **_PATH_ADVICE,
+    FailureKind.WRONG_CLUSTER: (
+        "check advertised.listeners and any port forwarding, and find out which server listens at "
+        "this address"
     ),
-    ("cannot open an SSH connection to", "check that you can connect to this host with ssh"),
-    ("no response through", "check that the --via host or proxy is reachable"),
-    ("the SSH connection to", "ktui will reconnect automatically"),
-    ("cannot be started", "install the missing program, or use a different --via value"),
-    ("exited with status", "check the --via command, and that it can reach this address"),
-    ("was killed by signal", "check the --via command"),
-    ("is not a valid host name, so", "fix advertised.listeners on this broker"),
-    ("the proxy", "check the --via proxy, and that it is allowed to connect to this address"),
-)
-"""The suggestions for failures of the SSH tunnel, proxy or command in front of the server."""
-_ADVICE_BY_TEXT: Final = (
-    (TOO_MANY_OPEN_FILES, OPEN_FILES_ADVICE),
-    *_TUNNEL_ADVICE,
-    (
-        "belongs to cluster",
-        "check advertised.listeners and any port forwarding, and find out which server listens at this "
-        "address",
+    FailureKind.UNKNOWN_ADDRESS: "check the broker ID, and that the broker is running",
+    "future-client-certificate": "check this machine's clock, or use a certificate that is already valid",
+    "rejected-client-certificate": "renew the certificate (ssl.keystore.*), or add its CA to the brokers' truststore",
+    FailureKind.CLIENT_CERTIFICATE: "set a client certificate with ssl.keystore.*, or use another listener",
+    "expired-server-certificate": "renew the server's certificate, or check this machine's clock",
+    "future-server-certificate": "check this machine's clock",
+    "server-certificate-name": "connect with a host name that the certificate covers",
+    FailureKind.SERVER_CERTIFICATE: "add the server's CA certificate to the truststore (ssl.truststore.*)",
+    FailureKind.TLS_REQUIRED: "set security.protocol to SSL or SASL_SSL",
+    FailureKind.NOT_TLS: (
+        "use a TLS port, or set security.protocol to PLAINTEXT or SASL_PLAINTEXT to connect "
+        "without encryption"
     ),
-    ("its address is unknown", "check the broker ID, and that the broker is running"),
-    ("not valid before", "check this machine's clock, or use a certificate that is already valid"),
-    (
-        "the client certificate",
-        "renew the certificate (ssl.keystore.*), or add its CA to the brokers' truststore",
+    "sasl-mechanism": "set sasl.mechanism to one of the enabled mechanisms",
+    "not-sasl": "set security.protocol to SSL or PLAINTEXT, or use another port",
+    FailureKind.SASL_REQUIRED: (
+        "set security.protocol to SASL_SSL or SASL_PLAINTEXT, with sasl.mechanism and credentials"
     ),
-    ("client certificate", "set a client certificate with ssl.keystore.*, or use another listener"),
-    ("has expired", "renew the server's certificate, or check this machine's clock"),
-    ("not yet valid", "check this machine's clock"),
-    ("is not valid for", "connect with a host name that the certificate covers"),
-    ("certificate was rejected", "add the server's CA certificate to the truststore (ssl.truststore.*)"),
-    ("uses TLS", "set security.protocol to SSL or SASL_SSL"),
-    (
-        "does not use TLS",
-        "use a TLS port, or set security.protocol to PLAINTEXT or SASL_PLAINTEXT to connect without "
-        "encryption",
-    ),
-    ("is not enabled on this listener", "set sasl.mechanism to one of the enabled mechanisms"),
-    ("does not use SASL", "set security.protocol to SSL or PLAINTEXT, or use another port"),
-    (
-        "may require authentication",
-        "set security.protocol to SASL_SSL or SASL_PLAINTEXT, with sasl.mechanism and credentials",
-    ),
-    ("cannot get a token", _ADVICE_BY_KIND[FailureKind.TOKEN_ENDPOINT]),
-    ("token", _ADVICE_BY_KIND[FailureKind.TOKEN]),
-)
-"""Pairs of an error text fragment and the suggested fix. The first match wins."""
+    FailureKind.TOKEN_ENDPOINT: _ADVICE_BY_KIND[FailureKind.TOKEN_ENDPOINT],
+    FailureKind.TOKEN: _ADVICE_BY_KIND[FailureKind.TOKEN],
+}
+"""The suggestions for each kind, and for the finer causes that `reported_cause` returns."""
 
 
 _ZOOKEEPER_ADVICE_BY_STEP: Final = {
@@ -117,25 +107,23 @@ _ZOOKEEPER_ADVICE_BY_STEP: Final = {
         "set zookeeper.auth or zookeeper.sasl.jaas.config in the --zk-config file to credentials with read access"
     ),
 }
-_ZOOKEEPER_ADVICE_BY_TEXT: Final = (
-    (TOO_MANY_OPEN_FILES, OPEN_FILES_ADVICE),
-    *_TUNNEL_ADVICE,
-    ("chroot", "use the chroot path from the end of the brokers' zookeeper.connect"),
-    ("client certificate", "set zookeeper.ssl.keystore.location in the --zk-config file"),
-    (
-        "certificate was rejected",
-        "add the server's CA certificate to zookeeper.ssl.truststore.location in the --zk-config file",
+_ZOOKEEPER_ADVICE_BY_CAUSE: Final[Mapping[str, str]] = {
+    **_PATH_ADVICE,
+    "chroot": "use the chroot path from the end of the brokers' zookeeper.connect",
+    FailureKind.CLIENT_CERTIFICATE: "set zookeeper.ssl.keystore.location in the --zk-config file",
+    FailureKind.SERVER_CERTIFICATE: (
+        "add the server's CA certificate to zookeeper.ssl.truststore.location in the --zk-config file"
     ),
-    (
-        "requires TLS",
-        "check that a majority of the ZooKeeper servers are running, or set zookeeper.ssl.client.enable=true "
-        "if this is a secureClientPort",
+    FailureKind.TLS_REQUIRED: (
+        "check that a majority of the ZooKeeper servers are running, or set "
+        "zookeeper.ssl.client.enable=true if this is a secureClientPort"
     ),
-    (
-        "does not use TLS",
-        "use the secureClientPort, or set zookeeper.ssl.client.enable=false to connect without encryption",
+    FailureKind.NOT_TLS: (
+        "use the secureClientPort, or set zookeeper.ssl.client.enable=false to connect without encryption"
     ),
-)
+}
+_KINDS_WITH_FINER_CAUSES: Final = (FailureKind.CLIENT_CERTIFICATE, FailureKind.SERVER_CERTIFICATE)
+"""These kinds are public and cannot be split, although their causes need different fixes."""
 
 
 def connection_advice(
@@ -153,17 +141,20 @@ def connection_advice(
     the same broker.
     """
     if is_advertised and step in (ConnectStep.NAME, ConnectStep.CONNECT):
-        return _match_advice(reason) or advertised_address_advice(address, also_at)
+        return _match_advice(reason, kind) or advertised_address_advice(address, also_at)
     if kind is FailureKind.TIMEOUT and step in (ConnectStep.TLS, ConnectStep.SASL):
-        return _match_advice(reason) or _HANDSHAKE_TIMEOUT_ADVICE
-    advice = _ADVICE_BY_KIND.get(kind) or _match_advice(reason) or _ADVICE_BY_STEP[step]
+        return _match_advice(reason, kind) or _HANDSHAKE_TIMEOUT_ADVICE
+    advice = _ADVICE_BY_KIND.get(kind) or _match_advice(reason, kind) or _ADVICE_BY_STEP[step]
     return f"{advice}. {_CONNECTION_LIMITS_ADVICE}" if kind is FailureKind.CLOSED else advice
 
 
 def controller_advice(step: ConnectStep, reason: str, kind: FailureKind | None = None) -> str:
     """Return a suggested fix for a failed connection to a KRaft controller."""
     if step is ConnectStep.CONNECT:
-        return _match_advice(reason) or "check the port and the firewall, and that the controller is running"
+        return (
+            _match_advice(reason, kind)
+            or "check the port and the firewall, and that the controller is running"
+        )
     advice = connection_advice(step, reason, kind=kind)
     if step is ConnectStep.NAME:
         return advice
@@ -172,7 +163,7 @@ def controller_advice(step: ConnectStep, reason: str, kind: FailureKind | None =
 
 def zookeeper_advice(error: ZooKeeperConnectError) -> str:
     """Return a suggested fix for a failed ZooKeeper connection."""
-    return _match_advice(error.reason, _ZOOKEEPER_ADVICE_BY_TEXT) or _ZOOKEEPER_ADVICE_BY_STEP[error.step]
+    return _match_advice(error.reason, error.kind, is_zookeeper=True) or _ZOOKEEPER_ADVICE_BY_STEP[error.step]
 
 
 def with_advice(error: AdapterError) -> str:
@@ -181,17 +172,29 @@ def with_advice(error: AdapterError) -> str:
         return f"ZooKeeper {error}; {zookeeper_advice(error)}"
     if isinstance(error, AdvertisedAddressError):
         advice = connection_advice(
-            error.step, error.reason, is_advertised=True, address=error.address, also_at=error.also_at
+            error.step,
+            error.reason,
+            is_advertised=True,
+            address=error.address,
+            also_at=error.also_at,
+            kind=error.kind,
         )
         return f"{error}; {advice}"
     if isinstance(error, ConnectError):
         return f"{error}; {connection_advice(error.step, error.reason, kind=error.kind)}"
     if isinstance(error, RequestError) and error.name == "MISMATCHED_ENDPOINT_TYPE":
         return f"{error}; use -b for a broker's address and --bootstrap-controller for a controller's"
-    suggestion = _match_advice(str(error)) if isinstance(error, NoResponseError | WrongClusterError) else None
+    suggestion = (
+        _match_advice(str(error), error.kind)
+        if isinstance(error, NoResponseError | WrongClusterError)
+        else None
+    )
     return f"{str(error).rstrip('.')}; {suggestion}" if suggestion else str(error)
 
 
-def _match_advice(reason: str, table: Sequence[tuple[str, str]] = _ADVICE_BY_TEXT) -> str | None:
-    """Return the suggestion for the first text fragment found in `reason`, or None if none matches."""
-    return next((suggestion for fragment, suggestion in table if fragment in reason), None)
+def _match_advice(reason: str, kind: FailureKind | None, *, is_zookeeper: bool = False) -> str | None:
+    """Return the suggestion for a kind, or for the cause in `reason` if the kind does not determine the fix."""
+    table = _ZOOKEEPER_ADVICE_BY_CAUSE if is_zookeeper else _ADVICE_BY_CAUSE
+    if kind is not None and kind in table and kind not in _KINDS_WITH_FINER_CAUSES:
+        return table[kind]
+    return table.get(reported_cause(reason, is_zookeeper=is_zookeeper) or kind or FailureKind.OTHER)

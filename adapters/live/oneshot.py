@@ -23,7 +23,13 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.problems.brokers import check_cluster_mismatch
 from ktui.adapters.cluster.problems.node_states import without_down_controller
 from ktui.adapters.cluster.served_topics import ServedTopics
-from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError, WrongClusterError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectError,
+    FailureKind,
+    NoResponseError,
+    WrongClusterError,
+)
 from ktui.adapters.live.connect import LiveCluster, make_cluster, require_one_cluster
 from ktui.adapters.live.snapshot_publisher import SnapshotPublisher
 from ktui.adapters.polling.head_start import HeadStart
@@ -215,7 +221,12 @@ class OpenCluster:
         reported = {(fault.what, fault.where) for fault in snapshot.faults}
         timeout_message = f"timed out after {self.target.timeout_s:g} s"
         timeouts = [
-            ReadFailure(*key, f"{timeout_message}{remaining}; increase --timeout", time.time())
+            ReadFailure(
+                *key,
+                f"{timeout_message}{remaining}; increase --timeout",
+                time.time(),
+                kind=FailureKind.TIMEOUT,
+            )
             for key, remaining in pending.items()
             if key not in reported
         ]

@@ -93,7 +93,9 @@ class TimelineReducer(SnapshotReducer):
         yield VersionsInferred(stamp(), dict(self._brokers.versions))
         for origin, report in self._controllers.items():
             reporter = SourceName.ZOOKEEPER if origin == "zookeeper" else SourceName.POLL
-            yield ControllerChanged(stamp(reporter), report.controller, report.reason, report.is_absent)
+            yield ControllerChanged(
+                stamp(reporter), report.controller, report.reason, report.is_absent, kind=report.kind
+            )
         yield QuorumObserved(stamp(), snapshot.quorum)
         yield ControllersAsked(stamp(), snapshot.controllers)
         for broker, (directories, sizes) in self._sizes.latest_reports().items():

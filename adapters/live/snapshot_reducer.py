@@ -53,6 +53,7 @@ from ktui.adapters.cluster.served_topics import ServedTopics
 from ktui.adapters.cluster.source_states import SourceStateStore
 from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.ui_priority import ScreenPriority
 
 CONTROLLER_SOURCE_PRIORITY: Final = ("quorum", "zookeeper", "metadata")
@@ -66,6 +67,7 @@ class _ControllerReport:
     controller: Controller | None
     reason: str | None
     is_absent: bool
+    kind: FailureKind | None = None
 
 
 _NO_REPORT: Final = _ControllerReport(None, None, is_absent=False)
@@ -282,7 +284,9 @@ class SnapshotReducer:
             and _is_outdated(event.controller, previous.controller)
         ):
             return
-        self._controllers[origin] = _ControllerReport(event.controller, event.reason, event.is_absent)
+        self._controllers[origin] = _ControllerReport(
+            event.controller, event.reason, event.is_absent, event.kind
+        )
         if (
             origin == "metadata"
             and (quorum_report := self._controllers.get("quorum"))
@@ -316,7 +320,7 @@ class SnapshotReducer:
         self._problems.follow(topics, seen_at, is_first_look=not before.is_loaded)
         if forgotten := {broker.id for broker in before.brokers}.difference(broker.id for broker in brokers):
             self._observer.brokers_forgotten(forgotten)
-        controller, reason, is_absent = self._resolve_controller(mode, brokers, seen_at)
+        report = self._resolve_controller(mode, brokers, seen_at)
         candidate = replace(
             identity,
             topics=topics,
@@ -324,9 +328,10 @@ class SnapshotReducer:
             is_loaded=is_loaded,
             brokers=before.brokers if brokers == before.brokers else brokers,
             brokers_loaded=registered is not None,
-            controller=controller,
-            controller_reason=reason,
-            has_no_controller=is_absent,
+            controller=report.controller,
+            controller_reason=report.reason,
+            controller_failure_kind=report.kind,
+            has_no_controller=report.is_absent,
             sources=tuple(sorted({*self._sources.views, *self._sources.registered})),
             sizes=self._sizes.follow(reported_topics),
             faults=tuple(sorted(self._sources.faults.values(), key=lambda fault: (fault.what, fault.where))),
@@ -339,17 +344,15 @@ class SnapshotReducer:
             return before
         return replace(candidate, revision=before.revision + 1, taken_at=seen_at)
 
-    def _resolve_controller(
-        self, mode: Mode, brokers: Sequence[Broker], seen_at: float
-    ) -> tuple[Controller | None, str | None, bool]:
+    def _resolve_controller(self, mode: Mode, brokers: Sequence[Broker], seen_at: float) -> _ControllerReport:
         """Return the active controller, the reason if it is unknown, and whether there is known to be none."""
         report = self._best_controller_report(mode)
         if report.controller is None:
-            return None, report.reason, report.is_absent
+            return report
         self._last_controller = self._complete_controller(
             report.controller, self._last_controller, brokers, seen_at
         )
-        return self._last_controller, None, False
+        return _ControllerReport(self._last_controller, None, is_absent=False)
 
     def _best_controller_report(self, mode: Mode) -> _ControllerReport:
         """Return the most authoritative controller report. A quorum that has not taken over yet ranks last."""

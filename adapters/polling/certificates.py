@@ -6,6 +6,7 @@ import time
 from typing import Final
 
 from ktui.adapters.cluster.model import CERTIFICATE, OWN_CERTIFICATE
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.polling.poller import Poller
 
 PERIOD_S: Final = 10.0
@@ -42,5 +43,6 @@ class CertificatesPoller(Poller):
                 validity.describe(now),
                 until=validity.ends,
                 is_urgent=validity.is_almost_over(now),
+                kind=FailureKind.OTHER,
             )
         self.state.clear_faults_except(self.what, expiring)

@@ -29,6 +29,7 @@ from ktui.adapters.common.errors import (
     AuthorizationError,
     ClusterMismatchError,
     ConnectError,
+    FailureKind,
     NotSupportedError,
     RequestError,
 )
@@ -134,7 +135,9 @@ class ControllerPoller(Poller):
         if not self.first_round.is_set():
             self._responded_at = time.monotonic()
         if self.state.mode is Mode.UNKNOWN:
-            self._emit_without_refresh(ControllerChanged(self.state.stamp(), None, NO_MODE_REPORTED))
+            self._emit_without_refresh(
+                ControllerChanged(self.state.stamp(), None, NO_MODE_REPORTED, kind=FailureKind.UNSUPPORTED)
+            )
         elif self.state.mode is Mode.ZOOKEEPER and not self.state.target.bootstrap_controllers:
             await self._poll_metadata()
         else:
@@ -174,7 +177,7 @@ class ControllerPoller(Poller):
             if found not in (None, expected):
                 message = f"this controller belongs to cluster {found}, not {expected}; check --bootstrap-controller"
                 self.foreign[address] = message
-                self.state.set_fault("controllers", str(address), message)
+                self.state.set_fault("controllers", str(address), message, kind=FailureKind.WRONG_CLUSTER)
             elif found == expected and address in self.foreign:
                 del self.foreign[address]
                 self.state.clear_fault("controllers", str(address))
@@ -311,7 +314,9 @@ class ControllerPoller(Poller):
         try:
             response = await describe_quorum(link)
         except ClusterMismatchError as mismatch:
-            self.state.set_fault(_ADDRESS_FAULT, str(address), mismatch.reason)
+            self.state.set_fault(
+                _ADDRESS_FAULT, str(address), mismatch.reason, kind=FailureKind.WRONG_CLUSTER
+            )
             raise
         except AdapterError:
             self.state.clear_fault(_ADDRESS_FAULT, str(address))
@@ -381,13 +386,13 @@ class ControllerPoller(Poller):
     def _report_unknown_controller(self) -> None:
         """Report that the controller and the quorum are unknown, with the reason."""
         stamp = self.state.stamp()
-        cause, reason = self._unknown_reason()
+        cause, kind, reason = self._unknown_reason()
         is_absent = self.state.has_no_quorum = cause is _UnknownCause.NO_LEADER
         if cause is not _UnknownCause.NO_ACCESS:
             self._on_quorum(None)
         if cause is _UnknownCause.NO_RESPONSE:
             self._last = None  # The cluster may come back recreated, with epochs starting at 1.
-        event = self._leaderless_event() if is_absent else ControllerChanged(stamp, None, reason)
+        event = self._leaderless_event() if is_absent else ControllerChanged(stamp, None, reason, kind=kind)
         self._emit_without_refresh(event, QuorumObserved(stamp, None))
 
     def _leaderless_event(self) -> ControllerChanged:
@@ -418,20 +423,20 @@ class ControllerPoller(Poller):
         self.state.sink(events)
         self.is_decided.set()
 
-    def _unknown_reason(self) -> tuple[_UnknownCause, str]:
-        """Return why the controller is unknown, and a message that explains it."""
+    def _unknown_reason(self) -> tuple[_UnknownCause, FailureKind, str]:
+        """Return why the controller is unknown, the kind of the failure, and a message that explains it."""
         errors = list(self._errors.values())
         denied = next((error for error in errors if isinstance(error, _PERMANENT_ERRORS)), None)
         if denied is not None:
             reason = "needs Describe on Cluster" if isinstance(denied, AuthorizationError) else str(denied)
-            return _UnknownCause.NO_ACCESS, reason
+            return _UnknownCause.NO_ACCESS, denied.kind, reason
         reached = [error for error in errors if not isinstance(error, ConnectError)]
         from_brokers = (error for node, error in self._errors.items() if isinstance(node, int))
         if not reached and any(error.kind.is_authentication for error in from_brokers):
-            return _UnknownCause.NO_ACCESS, _CANNOT_AUTHENTICATE
+            return _UnknownCause.NO_ACCESS, FailureKind.OTHER, _CANNOT_AUTHENTICATE
         if (reached or self._pending) and not self._is_cut_off():
-            return _UnknownCause.NO_LEADER, NO_LEADER
-        return _UnknownCause.NO_RESPONSE, NO_NODE_RESPONDING
+            return _UnknownCause.NO_LEADER, FailureKind.OTHER, NO_LEADER
+        return _UnknownCause.NO_RESPONSE, FailureKind.OTHER, NO_NODE_RESPONDING
 
     def _is_cut_off(self) -> bool:
         """Return whether nothing responds at all, so that unanswered requests say nothing about the quorum."""

@@ -208,7 +208,11 @@ def is_node_responding(error: AdapterError) -> bool | None:
 
     Return None if the failure is in the path to the node: the tunnel, DNS, or an address of another cluster.
     """
-    if error.kind in (FailureKind.TUNNEL, FailureKind.OPEN_FILES) or isinstance(error, ClusterMismatchError):
+    if (
+        error.kind._is_tunnel
+        or error.kind is FailureKind.OPEN_FILES
+        or isinstance(error, ClusterMismatchError)
+    ):
         return None
     if isinstance(error, ConnectError) and error.step is ConnectStep.NAME:
         return None

@@ -10,7 +10,7 @@ from typing import Final
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot, broker_location
-from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError
+from ktui.adapters.common.errors import AdapterError, ConnectError, FailureKind, NoResponseError
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 2.0
@@ -66,7 +66,7 @@ class InternalTopicsPoller(Poller):
             reasons = {}
         self._due_at = monotonic() + (RECHECK_FAULT_S if reasons else RECHECK_S)
         for topic, reason in reasons.items():
-            self.state.set_fault(INTERNAL_TOPIC, topic, reason)
+            self.state.set_fault(INTERNAL_TOPIC, topic, reason, kind=FailureKind.OTHER)
         self.state.clear_faults_except(INTERNAL_TOPIC, reasons)
 
     async def _fetch_reasons(self, missing: list[str], count: int) -> dict[str, str]:

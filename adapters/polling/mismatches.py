@@ -7,6 +7,7 @@ import time
 from typing import Final
 
 from ktui.adapters.cluster.model import CLUSTER_MISMATCH
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
@@ -51,4 +52,4 @@ class MismatchPoller(Poller):
         self._has_mismatches = bool(mismatches)
         self.state.clear_faults_except(self.what, [str(address) for address in mismatches])
         for address, mismatch in mismatches.items():
-            self.state.set_fault(self.what, str(address), mismatch.reason)
+            self.state.set_fault(self.what, str(address), mismatch.reason, kind=FailureKind.WRONG_CLUSTER)

@@ -20,7 +20,13 @@ from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import list_reassignments
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
 from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode, broker_location
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectError, NoResponseError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ConnectError,
+    FailureKind,
+    NoResponseError,
+)
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
 from ktui.adapters.polling.releases import infer_release, metadata_version_text
 from ktui.aliases import method_aliases
@@ -266,7 +272,9 @@ class ModePoller(EachBrokerPoller):
             with suppress(TimeoutError):
                 async with network_timeout(LATE_S, self.state.pool.network):
                     await asyncio.Event().wait()
-            self.state.set_fault(self.what, broker_location(broker), "no response yet")
+            self.state.set_fault(
+                self.what, broker_location(broker), "no response yet", kind=FailureKind.OTHER
+            )
 
     def _report_mode(self, versions: ApiVersions, broker: int | None) -> None:
         """Update and report the cluster's mode and metadata version from one broker's API versions."""

@@ -24,7 +24,13 @@ from ktui.adapters.cluster.compatible import NOT_REPORTED
 from ktui.adapters.cluster.events import SettingsChanged
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import MIN_ISR, Mode
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, RequestWithheldError
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    NotSupportedError,
+    RequestError,
+    RequestWithheldError,
+)
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.aliases import method_aliases
 
@@ -43,7 +49,7 @@ BRIEF_LANES: Final = (Lane.BULK, Lane.WHOLE)
 MAX_IN_FLIGHT: Final = 3
 """The limit of concurrent requests. The broker starts on the next one while ktui decodes a response."""
 RESPONSE_TIMEOUT_S: Final = 10.0
-_NOT_REPORTED: Final = RequestError(0, "NOT_REPORTED", NOT_REPORTED)
+_NOT_REPORTED: Final = NotSupportedError(NOT_REPORTED)
 
 
 @method_aliases(ask_all="refresh_all", has_more_to_ask="has_unrequested_topics")
@@ -71,7 +77,7 @@ class SettingsPoller(Poller):
         """Whether a request of this round was withheld. The remaining batches then wait for the next round."""
         self._unknown_to_broker: dict[str, None] = {}
         """The topics that were too new for the queried broker to know. They are due again in the next poll."""
-        self._refused: dict[str, RequestError] = {}
+        self._refused: dict[str, RequestError | NotSupportedError] = {}
         self._in_flight: set[str] = set()
         """The topics in pending requests, except those that have been deleted or recreated since."""
         self._urgent: frozenset[str] = frozenset()
@@ -257,5 +263,7 @@ class SettingsPoller(Poller):
             self.state.clear_fault(self.what, "topics")
             return
         denied = [error for error in self._refused.values() if isinstance(error, AuthorizationError)]
-        reason = str(next(iter(denied or self._refused.values())))
-        self.state.set_fault(self.what, "topics", f"{len(self._refused)} or more topics: {reason}")
+        error = next(iter(denied or self._refused.values()))
+        self.state.set_fault(
+            self.what, "topics", f"{len(self._refused)} or more topics: {error}", kind=error.kind
+        )

@@ -14,7 +14,7 @@ from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.client.requests.topic_configs import TOPICS_PER_REQUEST, describe_topic_configs
 from ktui.adapters.cluster.model import THROTTLE, broker_location
-from ktui.adapters.common.errors import AdapterError, ConnectError, NoResponseError, RequestError
+from ktui.adapters.common.errors import AdapterError, ConnectError, FailureKind, NoResponseError, RequestError
 from ktui.adapters.polling.poller import Poller, PollState
 
 PERIOD_S: Final = 60.0
@@ -82,7 +82,7 @@ class ThrottlesPoller(Poller):
             if in_use.intersection(keys or ())
         ]
         for location in leftover:
-            self.state.set_fault(THROTTLE, location, LEFTOVER_THROTTLE_MESSAGE)
+            self.state.set_fault(THROTTLE, location, LEFTOVER_THROTTLE_MESSAGE, kind=FailureKind.OTHER)
         self.state.clear_faults_except(THROTTLE, [*leftover, *self._silent])
 
     async def _fetch_throttled_replica_keys(self, broker: int) -> frozenset[str] | None:

@@ -16,7 +16,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps, run_steps, step_chunks
 from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
@@ -74,12 +74,12 @@ class GroupSurvey(GroupLister):
             describe = partial(describe_cluster, include_operations=True)
             cluster = await self._client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)
         except AdapterError as error:
-            self._add_fault("cluster", f"cannot check whether ACLs hide groups: {error}")
+            self._add_fault("cluster", f"cannot check whether ACLs hide groups: {error}", error.kind)
             return
         if cluster.operations is None:
-            self._add_fault("cluster", _UNREPORTED_REASON)
+            self._add_fault("cluster", _UNREPORTED_REASON, FailureKind.UNSUPPORTED)
         elif AclOperation.DESCRIBE not in cluster.operations:
-            self._add_fault("cluster", _HIDDEN_REASON)
+            self._add_fault("cluster", _HIDDEN_REASON, FailureKind.DENIED)
 
     async def _read_coordinator(self, broker: int, groups: Sequence[GroupListing]) -> None:
         """Read the offsets of one coordinator's groups, and the members of those that may have any."""
@@ -108,8 +108,8 @@ class GroupSurvey(GroupLister):
             if (facts := self._topics.get(topic)) is not None:
                 facts.groups.append(GroupPosition(name, topic in assigned, committed.get(topic, {})))
 
-    def _add_fault(self, where: str, reason: str) -> None:
-        self._faults[_GROUPS, where] = ReadFailure(_GROUPS, where, reason, time.time())
+    def _add_fault(self, where: str, reason: str, kind: FailureKind | None = None) -> None:
+        self._faults[_GROUPS, where] = ReadFailure(_GROUPS, where, reason, time.time(), kind=kind)
 
 
 def _awaits_assignment(group: GroupDescription) -> bool:

@@ -17,6 +17,7 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
     broker_location,
 )
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.common.steps import Steps, StepTimer, run_steps
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.review.blocking import BlockingTransactions
@@ -131,7 +132,13 @@ class TopicReviewer:
         )
         hidden = await check_hidden_topics(self._client, self._snapshot, sizes, self._is_selected)
         down = [
-            ReadFailure("log dirs", broker_location(broker.id), "the broker is down", time.time())
+            ReadFailure(
+                "log dirs",
+                broker_location(broker.id),
+                "the broker is down",
+                time.time(),
+                kind=FailureKind.OTHER,
+            )
             for broker in self._snapshot.brokers
             if broker.state is BrokerState.MISSING
         ]

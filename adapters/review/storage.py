@@ -20,7 +20,7 @@ from ktui.adapters.cluster.model import (
     ReadFailure,
     broker_location,
 )
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.groups.reading import batches
 from ktui.adapters.polling.hidden_topics import (
     classify_missing_in_batches,
@@ -42,11 +42,12 @@ async def read_sizes(client: KafkaClient, brokers: Sequence[int]) -> tuple[DiskS
         try:
             responses[broker] = await client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
         except AdapterError as error:
-            reason = str(error)
+            reason, kind = str(error), error.kind
         else:
+            kind = FailureKind.OTHER
             reason = ", ".join(f"{d.path}: {d.error}" for d in responses[broker].directories if d.error)
         if reason:
-            faults.append(ReadFailure("log dirs", broker_location(broker), reason, time.time()))
+            faults.append(ReadFailure("log dirs", broker_location(broker), reason, time.time(), kind=kind))
 
     await asyncio.gather(*map(read_broker, brokers))
     sizes = DiskSizes(
@@ -70,7 +71,7 @@ async def check_hidden_topics(
     except AdapterError as error:
         return [ReadFailure.from_error(*HIDDEN_TOPICS, error, time.time())]
     reason = hidden_topics_message(len(hidden), is_any=bool(listed))
-    return [ReadFailure(*HIDDEN_TOPICS, reason, time.time())] if hidden else []
+    return [ReadFailure(*HIDDEN_TOPICS, reason, time.time(), kind=FailureKind.DENIED)] if hidden else []
 
 
 async def read_configs(

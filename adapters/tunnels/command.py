@@ -15,7 +15,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, FailureKind
 from ktui.adapters.tunnels.redaction import redact_url_credentials
 from ktui.adapters.tunnels.relay_process import start_relay
-from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
+from ktui.adapters.tunnels.tunnel import _UNKNOWN_HOST, Tunnel, _tunnel_error
 
 HOST: Final = "{host}"
 PORT: Final = "{port}"
@@ -48,7 +48,9 @@ class CommandTunnel(Tunnel):
             return start_relay(argv, partial(self._record_exit, address))
         except (OSError, ValueError) as error:
             reason = getattr(error, "strerror", None) or str(error)
-            raise TunnelError(f"{self.label} cannot be started: {reason}") from None
+            raise _tunnel_error(
+                f"{self.label} cannot be started: {reason}", FailureKind.TUNNEL_PROGRAM
+            ) from None
 
     def _record_exit(self, address: Address, code: int, stderr_line: str) -> None:
         """Record why the process for an address failed, or clear the record if it exited cleanly."""
@@ -57,7 +59,8 @@ class CommandTunnel(Tunnel):
             return
         # A refusal that does not name the destination's port may come from a hop, such as a jump host.
         is_refused = re.search(rf"(?i)\b{address.port}\b.*connection refused", stderr_line)
-        self._disconnect_kinds[address] = FailureKind.REFUSED if is_refused else FailureKind.TUNNEL
+        kind = FailureKind.TUNNEL_SSH_HOST_KEY if _UNKNOWN_HOST in stderr_line else FailureKind.TUNNEL_COMMAND
+        self._disconnect_kinds[address] = FailureKind.REFUSED if is_refused else kind
         outcome = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
         self._exit_reasons[address] = f"{self.label} {outcome}" + (f": {stderr_line}" if stderr_line else "")
 

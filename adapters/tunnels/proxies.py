@@ -70,8 +70,9 @@ class Proxy(Tunnel):
         try:
             sock = socket.create_connection((self._address.host, self._address.port), timeout_s)
         except (OSError, UnicodeError) as error:
-            raise TunnelError(
-                f"cannot connect to the proxy {self._address}: {_describe_error(error)}"
+            raise _tunnel_error(
+                f"cannot connect to the proxy {self._address}: {_describe_error(error)}",
+                FailureKind.TUNNEL_PROXY,
             ) from None
         try:
             enable_keepalive(sock)
@@ -82,8 +83,9 @@ class Proxy(Tunnel):
             raise
         except OSError as error:
             sock.close()
-            raise TunnelError(
-                f"the proxy {self._address} did not respond: {_describe_error(error)}"
+            raise _tunnel_error(
+                f"the proxy {self._address} did not respond: {_describe_error(error)}",
+                FailureKind.TUNNEL_PROXY,
             ) from None
         sock.settimeout(None)
         return sock
@@ -93,7 +95,7 @@ class Proxy(Tunnel):
         """Request a connection to the address from the proxy."""
 
     def _unreachable_error(
-        self, address: Address, reason: str, kind: FailureKind = FailureKind.TUNNEL
+        self, address: Address, reason: str, kind: FailureKind = FailureKind.TUNNEL_PROXY
     ) -> TunnelError:
         """Build the error for an address that the proxy cannot reach."""
         return _tunnel_error(f"the proxy {self._address} cannot reach {address}: {reason}", kind)
@@ -102,7 +104,9 @@ class Proxy(Tunnel):
         """Build the error for missing or rejected proxy credentials."""
         problem = "rejected the username and password" if self._login else "requires a username and password"
         make_error = partial(
-            TunnelError, f"the proxy {self._address} {problem} (--via SCHEME://USER:PASSWORD@HOST:PORT)"
+            _tunnel_error,
+            f"the proxy {self._address} {problem} (--via SCHEME://USER:PASSWORD@HOST:PORT)",
+            FailureKind.TUNNEL_PROXY,
         )
         return make_error() if self._login is None else CredentialsRejectedError(make_error)
 
@@ -112,7 +116,10 @@ class Proxy(Tunnel):
         while len(data) < size:
             chunk = sock.recv(size - len(data))
             if not chunk:
-                raise TunnelError(f"the proxy {self._address} closed the connection without responding")
+                raise _tunnel_error(
+                    f"the proxy {self._address} closed the connection without responding",
+                    FailureKind.TUNNEL_PROXY,
+                )
             data += chunk
         return data
 
@@ -126,7 +133,9 @@ class SocksProxy(Proxy):
         sock.sendall(bytes([5, len(methods)]) + methods)
         version, method = self._read_exactly(sock, 2)
         if version != 5:
-            raise TunnelError(f"the server at {self._address} is not a SOCKS5 proxy")
+            raise _tunnel_error(
+                f"the server at {self._address} is not a SOCKS5 proxy", FailureKind.TUNNEL_PROXY
+            )
         if method == _SOCKS_PASSWORD_AUTH and self._login is not None:
             self._authenticate(sock, self._login)
         elif method != _SOCKS_NO_AUTH:
@@ -134,7 +143,7 @@ class SocksProxy(Proxy):
         sock.sendall(b"\x05\x01\x00" + _encode_socks_host(address.host) + address.port.to_bytes(2, "big"))
         _, code, _, address_type = self._read_exactly(sock, 4)
         if code:
-            kind = FailureKind.REFUSED if code == _SOCKS_REFUSED else FailureKind.TUNNEL
+            kind = FailureKind.REFUSED if code == _SOCKS_REFUSED else FailureKind.TUNNEL_PROXY
             raise self._unreachable_error(address, _SOCKS_REASONS.get(code, f"error {code}"), kind)
         size = {1: 4, 4: 16}.get(address_type) or self._read_exactly(sock, 1)[0]
         self._read_exactly(sock, size + 2)
@@ -175,7 +184,9 @@ class HttpProxy(Proxy):
                 break
         protocol, _, status = response.split(b"\r\n", 1)[0].decode("latin-1").partition(" ")
         if not protocol.startswith("HTTP/") or not status[:3].isdecimal():
-            raise TunnelError(f"the server at {self._address} is not an HTTP proxy")
+            raise _tunnel_error(
+                f"the server at {self._address} is not an HTTP proxy", FailureKind.TUNNEL_PROXY
+            )
         if status.startswith("407"):
             raise self._authentication_error()
         if not status.startswith("2"):

@@ -24,7 +24,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConfigError, FailureKind
 from ktui.adapters.common.login_backoff import Clock, LoginBackoff
 from ktui.adapters.tunnels.relay_process import has_exited, last_line, wait_for_exit
-from ktui.adapters.tunnels.tunnel import Tunnel, TunnelError
+from ktui.adapters.tunnels.tunnel import _UNKNOWN_HOST, Tunnel, TunnelError, _tunnel_error
 from ktui.adapters.tunnels.watchdog import ProcessWatchdog
 from ktui.aliases import method_aliases
 
@@ -66,7 +66,6 @@ _INITIAL_BACKOFF_S: Final = 0.5
 _MAX_BACKOFF_S: Final = 15.0
 _AUTH_REJECTED: Final = re.compile("Permission denied|Too many authentication failures")
 """The pattern of ssh's authentication failures. Some hosts ban the client's address after a few of them."""
-_UNKNOWN_HOST: Final = "Host key verification failed"
 _master_ids: Final = itertools.count(1)
 """The counter that names control sockets. The masters of several clusters share one directory."""
 
@@ -232,6 +231,13 @@ class SshConnection:
         self._process.stderr.close()
 
 
+def _classify_ssh_output(output: str) -> FailureKind:
+    """Return the kind of a failure to connect, which ssh reports only as text."""
+    if _UNKNOWN_HOST in output:
+        return FailureKind.TUNNEL_SSH_HOST_KEY
+    return FailureKind.TUNNEL_SSH_LOGIN if "Permission denied (" in output else FailureKind.TUNNEL_SSH_CONNECT
+
+
 @cache
 def ssh_tunnel(text: str) -> SshTunnel:
     """Return the tunnel for `ssh:[USER@]HOST[:PORT]`. Raises ConfigError if the text is invalid.
@@ -259,7 +265,7 @@ class SshTunnel(Tunnel):
         self._master: SshConnection | None = None
         self._clock = clock
         self._login_backoff = LoginBackoff(clock)
-        self._failure = ""
+        self._failure, self._failure_kind = "", FailureKind.TUNNEL
         self._failures = 0
         self._next_at = 0.0
         self._may_use_askpass = True
@@ -296,10 +302,11 @@ class SshTunnel(Tunnel):
             if self._master is not None and self._master.is_alive():
                 return self._master
             if self._login_backoff.wait_s or self._clock() < self._next_at:
-                raise TunnelError(self._failure)
+                raise _tunnel_error(self._failure, self._failure_kind)
             try:
                 self._master = self._start_master(can_prompt)
             except TunnelError as failure:
+                self._failure_kind = failure.kind
                 self._record_failure(str(failure))
                 raise
             self._login_backoff.record_success()
@@ -322,10 +329,13 @@ class SshTunnel(Tunnel):
                 control_path, self._destination, may_ask=can_prompt, may_use_askpass=self._may_use_askpass
             )
         except OSError as error:
-            raise TunnelError(f"ssh cannot be started: {error.strerror}") from None
+            raise _tunnel_error(
+                f"ssh cannot be started: {error.strerror}", FailureKind.TUNNEL_PROGRAM
+            ) from None
         if not master.wait_until_ready(None if can_prompt else _LOGIN_TIMEOUT_S):
-            raise TunnelError(
-                f"cannot open an SSH connection to {self._host}: {master.failure_reason or 'timed out'}"
+            raise _tunnel_error(
+                f"cannot open an SSH connection to {self._host}: {master.failure_reason or 'timed out'}",
+                _classify_ssh_output(master.failure_reason or ""),
             )
         return master
 
@@ -336,7 +346,7 @@ class SshTunnel(Tunnel):
             return master.connect(address, timeout_s)
         except OSError as error:
             if not master.is_alive():
-                raise TunnelError(self._connection_lost_message()) from None
+                raise _tunnel_error(self._connection_lost_message(), FailureKind.TUNNEL_SSH_LOST) from None
             raise TunnelError(f"cannot reach {address} through SSH: {str(error) or 'timed out'}") from None
 
     def disconnect_reason(self, address: Address) -> str | None:
@@ -344,7 +354,7 @@ class SshTunnel(Tunnel):
         master = self._master
         refusal = master.probe(address) if master is not None and master.is_alive() else None
         if master is None or not master.is_alive():
-            self._disconnect_kinds.pop(address, None)
+            self._disconnect_kinds[address] = FailureKind.TUNNEL_SSH_LOST
             return self._connection_lost_message()
         is_refused = (
             "connection refused" in (refusal or "").lower()

@@ -16,13 +16,15 @@ _VALID_HOST: Final = re.compile(
     r"[A-Za-z0-9_][A-Za-z0-9_.-]*|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[A-Za-z0-9_.-]+)?"
 )
 _MAX_HOST_LENGTH: Final = 255
+_UNKNOWN_HOST: Final = "Host key verification failed"
+"""The message of ssh, which may also run as a tunnel command."""
 
 
 class TunnelError(OSError):
     """Raised when a tunnel fails. The message names the hop that failed and the reason."""
 
     kind = FailureKind.TUNNEL
-    """The cause. It is `TUNNEL` unless the tunnel works and has reported a failure of the destination."""
+    """The cause. It is `TUNNEL` or one of its kinds, unless the tunnel has reported a failure of the destination."""
 
 
 def _tunnel_error(reason: str, kind: FailureKind) -> TunnelError:
@@ -60,8 +62,9 @@ class Tunnel(ABC):
         request. Raises OSError, usually TunnelError.
         """
         if len(address.host) > _MAX_HOST_LENGTH or not _VALID_HOST.fullmatch(address.host):
-            raise TunnelError(
-                f"{address.host!r} is not a valid host name, so it was not passed to {self.label}"
+            raise _tunnel_error(
+                f"{address.host!r} is not a valid host name, so it was not passed to {self.label}",
+                FailureKind.TUNNEL_HOST_NAME,
             )
         return self._open(address, timeout_s)
 

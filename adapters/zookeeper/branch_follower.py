@@ -65,12 +65,12 @@ class BranchFollower:
             self._wake.clear()
             try:
                 await self._read_pending(session)
-                reason = self._failure_reason()
+                reason, kind = self._failure_reason(), None
             except NoResponseError:
                 raise
             except AdapterError as error:
-                reason = str(error)
-            self._report.set_fault(self._branch.what, reason)
+                reason, kind = str(error), error.kind
+            self._report.set_fault(self._branch.what, reason, kind=kind)
             try:
                 async with asyncio.timeout(None if self._has_tree_watch else FULL_READ_INTERVAL_S):
                     await self._wake.wait()

@@ -114,12 +114,12 @@ class MembersFollower:
         """Run one reader, and set or clear the named fault. NoResponseError propagates."""
         reason: str | None
         try:
-            reason = await read(session)
+            reason, kind = await read(session), None
         except NoResponseError:
             raise
         except AdapterError as error:
-            reason = str(error)
-        self._report.set_fault(fault_name, reason)
+            reason, kind = str(error), error.kind
+        self._report.set_fault(fault_name, reason, kind=kind)
 
     # -- brokers ----------------------------------------------------------------------------------------
 

@@ -272,4 +272,6 @@ async def _check_connection(target: ConnectionConfig) -> FormOutcome | None:
     done = ", ".join(f"{step} ok" for step in failed.steps)
     progress = f"{done}, then " if done else ""
     message = f"{failed.address}: {progress}{failed.failed} failed: {reason}"
-    return FormOutcome(False, f"{safe(message)}; {connection_advice(failed.failed, reason)}.")
+    return FormOutcome(
+        False, f"{safe(message)}; {connection_advice(failed.failed, reason, kind=failed.kind)}."
+    )

@@ -34,9 +34,7 @@ CONNECTING: Final = HealthIndicator("connecting…", Tone.MUTED, "○")
 
 def lacks_permissions(snapshot: ClusterSnapshot) -> bool:
     """Return whether any read is known to have been denied, in which case more data may be hidden."""
-    return is_permission_failure(snapshot.controller_reason) or any(
-        fault.is_denied for fault in snapshot.faults
-    )
+    return any(fault.is_denied for fault in (snapshot._controller_failure, *snapshot.faults))
 
 
 def is_permission_failure(reason: str | None) -> bool:

@@ -129,7 +129,7 @@ class BrokerPool:
         address = self.address_of(broker)
         if address is None:
             raise ConnectError(
-                f"broker {broker}", ConnectStep.NAME, "its address is unknown", FailureKind.OTHER
+                f"broker {broker}", ConnectStep.NAME, "its address is unknown", FailureKind.UNKNOWN_ADDRESS
             )
         try:
             connection = await self._open(address, timeout_s)
@@ -474,7 +474,10 @@ class NodeLink:
         address = self.address
         if address is None:
             raise ConnectError(
-                f"broker {self._node}", ConnectStep.NAME, "its address is unknown", FailureKind.OTHER
+                f"broker {self._node}",
+                ConnectStep.NAME,
+                "its address is unknown",
+                FailureKind.UNKNOWN_ADDRESS,
             )
         return self._pool.endpoint(address)
 

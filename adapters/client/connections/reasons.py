@@ -29,6 +29,7 @@ _CLIENT_CERTIFICATE_ALERTS = (
     "_HANDSHAKE_FAILURE",
 )
 """The suffixes of the TLS alerts that report a missing or unacceptable client certificate."""
+_TLS_RECORDS = (b"\x15\x03", b"\x16\x03")
 _EXCERPT_BYTES = 24
 SASL_AUTHENTICATION_FAILED = 58
 """Kafka's error code for rejected credentials."""
@@ -49,7 +50,7 @@ class UnexpectedBytesError(Exception):
 
 def describe_peer_protocol(head: bytes) -> str:
     """Return a message that guesses the peer's protocol from its first bytes."""
-    if head.startswith((b"\x15\x03", b"\x16\x03")):
+    if head.startswith(_TLS_RECORDS):
         return "the port uses TLS"
     if head.startswith(b"HTTP/"):
         return "this is an HTTP server, not Kafka"
@@ -77,7 +78,7 @@ def describe_connect_error(
     if step is ConnectStep.NAME:
         return step, _describe_dns_error(error)
     if isinstance(error, UnexpectedBytesError):
-        if error.head.startswith((b"\x15\x03", b"\x16\x03")):
+        if error.head.startswith(_TLS_RECORDS):
             return ConnectStep.TLS, f"the port uses TLS, but security.protocol is {security.protocol}"
         return ConnectStep.PROTOCOL, str(error)
     if step is ConnectStep.TLS and isinstance(error, OSError | EOFError):
@@ -112,6 +113,8 @@ def classify_connect_error(error: BaseException, step: ConnectStep, security: Se
         return FailureKind.CLIENT_CERTIFICATE
     if isinstance(error, ssl.SSLError) and getattr(error, "reason", None) in _NOT_TLS:
         return FailureKind.NOT_TLS
+    if isinstance(error, UnexpectedBytesError) and error.head.startswith(_TLS_RECORDS):
+        return FailureKind.TLS_REQUIRED
     return FailureKind.CLOSED if _is_closed_at_once(error, step, security) else FailureKind.OTHER
 
 

@@ -54,7 +54,9 @@ class SocketOpener:
             )
         if step is ConnectStep.CONNECT and self._via is not None:
             return TunnelConnectError(
-                str(address), f"no response through {self._via.label} within {timeout_s:.3g} s"
+                str(address),
+                f"no response through {self._via.label} within {timeout_s:.3g} s",
+                FailureKind.TUNNEL_TIMEOUT,
             )
         kind = FailureKind.LOGIN_TIMEOUT if step is ConnectStep.SASL else FailureKind.TIMEOUT
         return ConnectError(str(address), step, reason, kind)

@@ -36,6 +36,7 @@ from ktui.adapters.client.connections.socket_opener import SocketOpener
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, FailureKind, ProtocolError
 from ktui.adapters.common.secret import Secret
+from ktui.adapters.tunnels.tunnel import TunnelError
 from ktui.aliases import method_aliases
 
 MAX_RESPONSE_BYTES: Final = 256 << 20
@@ -204,9 +205,10 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     def _closing_kind(self, cause: BaseException) -> FailureKind:
         """Return the kind that goes with `closing_reason`."""
-        needs_sasl = _may_require_sasl(
-            self._closing_cause(cause), self._connector.security, is_first=self._is_unproven
-        )
+        cause = self._closing_cause(cause)
+        if isinstance(cause, TunnelError) and cause.kind._is_tunnel:
+            return cause.kind
+        needs_sasl = _may_require_sasl(cause, self._connector.security, is_first=self._is_unproven)
         return FailureKind.SASL_REQUIRED if needs_sasl else FailureKind.OTHER
 
     def _closing_cause(self, cause: BaseException) -> BaseException:

@@ -254,7 +254,7 @@ class TopicsFollower:
         try:
             names = await session.children(path, watch=watch)
         except AuthorizationError as error:
-            self._report.set_fault(fault_name, str(error))
+            self._report.set_fault(fault_name, str(error), kind=error.kind)
             return None
         is_missing = names is None and path == TOPICS
         self._report.set_fault(

@@ -152,10 +152,10 @@ def _connection_lines(attempt: ConnectionCheck, is_coloured: bool) -> Iterator[s
     steps = ", ".join(f"{step} ok" for step in attempt.steps)
     if (mismatch := attempt.mismatch) is not None:
         yield f"{prefix}: {steps}, but {colourise(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
-        yield (
-            f"  {'':<10} hint: "
-            f"{connection_advice(mismatch.step, mismatch.reason, is_advertised=attempt.is_advertised)}"
+        advice = connection_advice(
+            mismatch.step, mismatch.reason, is_advertised=attempt.is_advertised, kind=mismatch.kind
         )
+        yield f"  {'':<10} hint: {advice}"
         return
     if attempt.is_ok:
         release = f", {release_label(attempt.release)}" if attempt.release else ""

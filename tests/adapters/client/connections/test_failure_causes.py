@@ -82,6 +82,18 @@ async def test_a_commands_refusal_counts_only_for_the_brokers_port(port: str, is
     assert (await failure(unused_address(), replace(PLAINTEXT, via=via))).is_refused is is_refused
 
 
+async def test_the_advice_for_a_tunnel_does_not_depend_on_the_wording() -> None:
+    tunnels = [
+        SocksProxy("the proxy", unused_address(), None),
+        CommandTunnel("/nonexistent/relay {host} {port}"),
+        CommandTunnel(f'{sys.executable} -S -c "raise SystemExit(3)" {{host}} {{port}}'),
+    ]
+    for via, advice in zip(tunnels, ("--via proxy", "install the missing", "--via command"), strict=True):
+        error = await failure(unused_address(), replace(PLAINTEXT, via=via))
+        assert advice in with_advice(ConnectError(error.address, error.step, "reworded", error.kind))
+        assert is_node_responding(error) is None
+
+
 async def test_a_connection_that_a_limit_closes_is_retried() -> None:
     stub = LimitedStub()
     stub.rejections = 2
