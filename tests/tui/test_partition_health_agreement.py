@@ -6,6 +6,7 @@ import re
 from dataclasses import replace
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.served_topics import ServedTopics
 from ktui.adapters.cluster.topics import Topic, TopicSettings
 from ktui.adapters.groups.log_offsets import LeaderRanges
@@ -14,12 +15,14 @@ from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.metrics.exporter import build_metrics_page
 from ktui.adapters.metrics.text import compress_page, response_pieces
 from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.tui.cells.partition_cells import isr_cell
 from ktui.tui.cli.cluster.status_json import status_document, unhealthy_partitions
 from ktui.tui.cli.cluster.status_problems import problem_list_lines
 from ktui.tui.cli.topics.json import describe_document, list_document
 from ktui.tui.cli.topics.reading import TopicListOptions
 from ktui.tui.cli.topics.text import describe_lines, list_lines
 from ktui.tui.problems.verdict import health_verdict
+from ktui.widgets.text.cells import Tone
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 from tests.tui.harness import console
 
@@ -121,6 +124,12 @@ async def test_a_healthy_reassignment_is_under_replicated_nowhere() -> None:
     async with console(snapshot) as ui:
         await ui.press("4")
         assert ui.line_with("clicks").endswith("reassigning")
+
+
+def test_only_a_missing_original_replica_has_the_warning_color() -> None:
+    topics = (moving(isr=(1, 2)), moving(isr=(1,)))
+    tones = [isr_cell(partition_at(one.table, 0), topic=one).tone for one in topics]
+    assert tones == [Tone.MUTED, Tone.WARN]
 
 
 def test_a_reassignment_that_lacks_an_original_replica_is_a_problem() -> None:

@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 from enum import StrEnum
 
+from ktui.adapters.cluster._partition_states import State, partition_state
 from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
@@ -129,7 +130,7 @@ def leader_column_cell(partition: Partition, changed: frozenset[ChangedPart] = f
     return leader_cell(partition, changed), TextRun(f"{NOT_PREFERRED} " if is_displaced else "  ", Tone.WARN)
 
 
-def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
+def replicas_cell(partition: Partition, states: BrokerStates, topic: Topic | None = None) -> Cell:
     """Format the replicas in assignment order, such as `1 2✕ 3!`. In-sync replicas are gray, and the others are
     marked.
     """
@@ -147,18 +148,26 @@ def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
         elif broker in partition.isr:
             runs.append(TextRun(f"{gap}{broker}", Tone.MUTED))
         else:
-            runs.append(TextRun(f"{gap}{broker}{LAGS}", Tone.WARN))
+            runs.append(TextRun(f"{gap}{broker}{LAGS}", _lagging_tone(topic, partition)))
     return TextRun(runs[0].text, runs[0].tone, value=partition.replicas), *runs[1:]
 
 
-def isr_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> TextRun:
+def isr_cell(
+    partition: Partition, changed: frozenset[ChangedPart] = frozenset(), topic: Topic | None = None
+) -> TextRun:
     """Format the number of in-sync replicas out of all replicas as a cell, such as `2/3`."""
     if not partition.is_loaded or not partition.replicas:
         return TextRun(UNKNOWN, Tone.MUTED)
     short = len(partition.isr) < len(partition.replicas)
-    tone = Tone.WARN if short else Tone.MUTED
+    tone = _lagging_tone(topic, partition) if short else Tone.MUTED
     text = f"{len(partition.isr)}/{len(partition.replicas)}"
     return TextRun(text, Tone.CHANGED if ChangedPart.ISR in changed else tone, value=len(partition.isr))
+
+
+def _lagging_tone(topic: Topic | None, partition: Partition) -> Tone:
+    """Return the tone for replicas outside the ISR, which are no problem if a reassignment is adding them."""
+    is_healthy = topic is not None and partition_state(topic, partition, None) is State.REASSIGNING
+    return Tone.MUTED if is_healthy else Tone.WARN
 
 
 def epoch_cell(partition: Partition) -> TextRun:

@@ -105,8 +105,8 @@ def _partition_line(
     cells = (
         TextRun(label),
         leader_cell(partition),
-        replicas_cell(partition, states),
-        isr_cell(partition),
+        replicas_cell(partition, states, topic),
+        isr_cell(partition, topic=topic),
         state,
     )
     tone = Tone.NORMAL if width >= WIDE else state.tone

@@ -115,8 +115,8 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionRowContext)
     cells = (
         TextRun(str(partition.index)),
         leader_column_cell(partition, changed),
-        replicas_cell(partition, look.states),
-        isr_cell(partition, changed),
+        replicas_cell(partition, look.states, topic),
+        isr_cell(partition, changed, topic),
         min_isr_cell(topic),
         epoch_cell(partition),
         look.rates.cell((topic.name, partition.index)),
