@@ -54,7 +54,7 @@ def test_the_same_line_when_it_is_back() -> None:
     assert event_group_tone(story) is Tone.NORMAL
 
 
-def test_leaders_that_move_back_are_not_counted_twice_and_what_came_first_is_first() -> None:
+def test_returning_leaders_are_not_counted_twice_and_an_outage_starts_when_the_broker_left() -> None:
     scripted = ScriptedCluster(POLL)
     scripted.load(topic("a"))
     scripted.tell(scripted.topics(without(topic("a"), 2)))
@@ -67,7 +67,7 @@ def test_leaders_that_move_back_are_not_counted_twice_and_what_came_first_is_fir
     (story,) = scripted.stories
     assert story.counts[EventKind.LEADER_MOVED] == 2
     assert describe_consequences(story) == "1 leader moved, 3 ISR shrinks"
-    assert story.started_at == min(part.at for part in story.parts)
+    assert story.started_at == story.head.at > min(part.at for part in story.parts)
 
 
 def test_partitions_that_are_moved_are_counted_with_where_they_leave() -> None:

@@ -84,7 +84,7 @@ async def test_the_overview_leads_to_the_group_in_trouble_below_something_worse(
     late = replace(late, manned_at=late.read_at)
     async with console(small(), cluster=CLUSTER) as ui:
         ui.feed.give(without_broker_2(small()), groups=view(listed("billing"), details={"billing": late}))
-        await ui.until(lambda: "group billing is falling behind" in ui.text)
+        await ui.until(lambda: "Broker 2 left" in ui.text and "falling behind" in ui.text)
         await ui.press("W")
         await ui.until(lambda: "Why is billing lagging?" in ui.text)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.records.filters.parser import parse_filter
-from ktui.adapters.records.tail_snapshot import TailCounts, TailSnapshot, TailState
+from ktui.adapters.records.tail_snapshot import PartitionPosition, TailCounts, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import LastRecords
 from ktui.tui.views.tail.lines import counts_line, empty_list_message, state_remark
@@ -23,7 +23,8 @@ def test_what_is_missing_is_counted_where_everything_is() -> None:
 
 def test_advice_names_the_keys_of_the_user() -> None:
     spec = TailSpec("orders", start=LastRecords(20), filter=parse_filter("key=c42", 0))
-    view = TailSnapshot(spec, state=TailState.WAITING, counts=TailCounts(seen=5, matched=1))
+    places = (PartitionPosition(0, start=5, position=10, end=10, is_read=True),)
+    view = TailSnapshot(spec, state=TailState.WAITING, counts=TailCounts(seen=5, matched=1), places=places)
     assert plain(state_remark(view, is_following=False, newer=0, key="f5")) == "Paused (f5 to follow)"
     assert plain(counts_line(view, width=200, key="f6")[1].runs) == "f6 to search further back"
     assert "f6 to search further back" in empty_list_message(view, "f6")

@@ -84,7 +84,7 @@ def _event_line(facts: OverviewFacts, event: _PanelEvent, title_width: int) -> L
         label = TextRun(fit(label.text, title_width), label.tone)
     time = f"{OBSERVED if event.is_observed else ' '}{facts.times.short(event.at, facts.now)}"
     return (
-        TextRun(f"{time:<9} ", Tone.MUTED),
+        TextRun(f"{time:<10} ", Tone.MUTED),
         label,
         TextRun(f"  {event.then}" if event.then else ""),
     )
