@@ -87,6 +87,8 @@ class TopicFacts:
     """The window that all partitions retain, if `retention.bytes` has deleted records of the last hour."""
     is_committing: dict[str, bool] = field(default_factory=dict)
     """Whether each group that looks abandoned has committed recently. A group is absent if that is unknown."""
+    may_hide_records: bool = False
+    """Whether a search that found nothing may have missed records after deleted or compacted ones."""
 
     @property
     def name(self) -> str:

@@ -62,6 +62,8 @@ class Usage:
     is_dead_letter: bool
     unchecked_groups: tuple[str, ...] = ()
     """The abandoned groups whose recent commits are unknown."""
+    may_hide_records: bool = False
+    """Whether the absence of recent records could not be verified."""
 
 
 @frozen

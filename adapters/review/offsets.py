@@ -7,7 +7,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.client._time_lookup.lookup import TimeLookup
-from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, TimeResult, UntimedRecordsError
+from ktui.adapters.client._time_lookup.results import (
+    InconclusiveLookupError,
+    NoRecord,
+    TimeResult,
+    UntimedRecordsError,
+)
 from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSearch, OffsetSpec, TopicPartition
@@ -119,7 +124,7 @@ class OffsetReader:
             found, errors = await self._client.search_offsets(partitions, at, self.leaders)
         else:
             keys = [(name, index) for name, indexes in partitions.items() for index in indexes]
-            found, errors = await run_steps(_split_results(await self._lookup.find(keys, at)))
+            found, errors = await run_steps(self._split_results(await self._lookup.find(keys, at)))
             # A deleted record with a future timestamp makes every search inconclusive, and is a finding itself.
             await self._add_max_timestamps(
                 [key for key in errors if isinstance(errors[key], InconclusiveLookupError)]
@@ -183,6 +188,22 @@ class OffsetReader:
         for (name, index), timestamp_ms in (await self._lookup.max_timestamps(partitions)).items():
             self._topics[name].max_timestamps[index] = timestamp_ms
 
+    def _split_results(self, results: Mapping[TopicPartition, TimeResult]) -> Steps[OffsetSearch]:
+        """Separate the records from the errors. Missing timestamps are no error, because the rules allow for them."""
+        search = OffsetSearch(defaultdict(dict), {})
+        for chunk in step_chunks(results.items()):
+            for (name, index), result in chunk:
+                if isinstance(result, OffsetAndTimestamp):
+                    search.found[name][index] = result
+                elif result is NoRecord.OLDER_RECORD:
+                    facts = self._topics[name]
+                    is_compacted = facts.config is None or facts.config.is_compacted
+                    facts.may_hide_records |= is_compacted or facts.starts.get(index, 0) > 0
+                elif isinstance(result, AdapterError) and not isinstance(result, UntimedRecordsError):
+                    search.errors[name, index] = result
+            yield
+        return search
+
     def _readable(self) -> Iterable[TopicFacts]:
         return (facts for facts in self._topics.values() if facts.error is None)
 
@@ -203,19 +224,6 @@ class OffsetReader:
         # A broker that merely lags behind the metadata returns the same code, but as a retriable error.
         if isinstance(error, RequestError) and error.code in NO_SUCH_TOPIC and not error.is_retriable:
             self.deleted.add(name)
-
-
-def _split_results(results: Mapping[TopicPartition, TimeResult]) -> Steps[OffsetSearch]:
-    """Separate the records from the errors. Missing timestamps are no error, because the rules allow for them."""
-    search = OffsetSearch(defaultdict(dict), {})
-    for chunk in step_chunks(results.items()):
-        for (name, index), result in chunk:
-            if isinstance(result, OffsetAndTimestamp):
-                search.found[name][index] = result
-            elif isinstance(result, AdapterError) and not isinstance(result, UntimedRecordsError):
-                search.errors[name, index] = result
-        yield
-    return search
 
 
 def _all_partitions(facts: TopicFacts) -> range:

@@ -77,6 +77,7 @@ def find_unused(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
         is_fetched=is_fetched,
         is_dead_letter=is_dead_letter,
         unchecked_groups=tuple(sorted(abandoned - facts.is_committing.keys())),
+        may_hide_records=facts.may_hide_records,
     )
     # A topic that is still written may well have a consumer that commits no offsets.
     is_written = kind in (FindingKind.NO_CONSUMER_SEEN, FindingKind.ABANDONED_GROUP)

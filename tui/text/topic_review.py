@@ -162,7 +162,10 @@ def _describe_writes(
             if usage.last_write_ms is None
             else _since(usage.last_write_ms, review.reviewed_at_ms)
         )
-        return f"no writes for {last}", f"Its newest record is {last} old, by the producer's timestamp."
+        evidence = f"Its newest record is {last} old, by the producer's timestamp."
+        if usage.may_hide_records:
+            evidence += " Verify this with ktui tail: before Kafka 3.0, deleted records can hide newer ones."
+        return f"no writes for {last}", evidence
     summary = "no consumer seen, but still written"
     if kind is FindingKind.ABANDONED_GROUP:
         summary = f"written, but group {first_few(usage.abandoned_groups, 1)} stopped reading"

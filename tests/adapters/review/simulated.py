@@ -19,7 +19,7 @@ from ktui.adapters.client.types import (
     TopicPartition,
 )
 from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.adapters.common.steps import run_steps_sync
 from ktui.adapters.review.facts import ClusterFacts, GroupPosition, TopicFacts, Traffic
 from ktui.adapters.review.log_config import parse_log_config
@@ -99,6 +99,7 @@ class Simulated:
     traffic: Traffic | None = None
     groups_gap: str | None = None
     fetch_error: AdapterError | None = None
+    has_max_timestamps: bool = True
     searches: list[int] = field(default_factory=list)
 
     async def search_offsets(
@@ -109,7 +110,9 @@ class Simulated:
         search = OffsetSearch(defaultdict(dict), {})
         for index in partitions[self.name]:
             result = self.logs[index].search(own if isinstance(own, int) else own[index])
-            if isinstance(result, AdapterError):
+            if own == MAX_TIMESTAMP and not self.has_max_timestamps:
+                search.errors[self.name, index] = NotSupportedError()
+            elif isinstance(result, AdapterError):
                 search.errors[self.name, index] = result
             elif result.offset >= 0:
                 search.found[self.name][index] = result

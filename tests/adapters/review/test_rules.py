@@ -216,6 +216,20 @@ async def test_an_inconclusive_search_is_unknown_but_hides_no_future_timestamp()
     }
 
 
+@pytest.mark.parametrize(
+    ("start", "is_denied", "is_unverified"), [(7, True, True), (0, True, False), (7, False, False)]
+)
+async def test_an_idle_topic_on_an_old_broker_is_unverified_if_it_is_trimmed_and_unreadable(
+    start: int, is_denied: bool, is_unverified: bool
+) -> None:
+    error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED") if is_denied else None
+    topic = Simulated(
+        [Log([90 * DAY_MS], start)], {"retention.ms": -1}, (), fetch_error=error, has_max_timestamps=False
+    )
+    (finding,) = await topic.findings()
+    assert (finding.kind, finding.evidence.may_hide_records) == (FindingKind.IDLE, is_unverified)
+
+
 async def test_a_busy_topic_gets_no_search_for_old_records() -> None:
     topic = Simulated([Log(FRESH)])
     await topic.findings()
