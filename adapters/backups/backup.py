@@ -240,7 +240,7 @@ async def _check_same_topic(client: KafkaClient, topic: TopicDescription) -> Non
 
 def _scope_notes(options: BackupOptions, groups: TopicGroups) -> Iterator[str]:
     if options.from_ms is not None:
-        yield f"The backup omits the records before {iso_utc(options.from_ms)}."
+        yield f"The backup starts at each partition's first record at or after {iso_utc(options.from_ms)}."
     if groups.share_groups:
         yield f"Share groups cannot be backed up: {', '.join(sorted(groups.share_groups))}."
 

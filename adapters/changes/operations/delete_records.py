@@ -54,6 +54,9 @@ from ktui.adapters.parsing.timestamps import format_timestamp_ms, future_time_wa
 from ktui.frozen import frozen
 
 _MAX_PLAN_LINES: Final = 200
+_STOPS_EARLY: Final = (
+    "Deletion stops at the first newer record or transaction marker, even if older records follow."
+)
 
 
 @frozen
@@ -166,9 +169,9 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
             raise RequestError(ErrorCode.POLICY_VIOLATION, "POLICY_VIOLATION", text)
         deleted_count = sum(before[index] - bounds[index][0] for index in before)
         if not deleted_count:
-            limit = change.time_text or f"offset {change.offset}"
-            text = f"{change.topic} was not changed: it has no records before {limit}."
-            raise NothingToDoError(text)
+            raise NothingToDoError(
+                f"{change.topic} was not changed: {_why_nothing_is_deleted(change, bounds)}"
+            )
         deleted = {index: range(bounds[index][0], cutoff) for index, cutoff in before.items()}
         unread = await read_unread_warnings(context, topic, deleted)
         return PlanDraft(
@@ -192,8 +195,20 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         }
 
     async def recheck(self, admin: AdminClient, change: DeleteRecords) -> None:
-        """Raise RequestError if the topic has been deleted or recreated since planning."""
+        """Raise RequestError if the topic was recreated since planning, or the offsets no longer match the time."""
         await check_topic_unchanged(admin, change.topic, change.topic_id)
+        if change.time_ms is None:
+            return
+        # After an unclean election, the planned offsets can hold new records.
+        topic = await require_topic(admin, change.topic, change.topic_id)
+        bounds = await _read_bounds(admin, replace(change, partitions=tuple(change.before)), topic)
+        for index, (_, cutoff, _) in bounds.items():
+            if cutoff < change.before[index]:
+                text = (
+                    f"{change.topic} was not changed: partition {index} was truncated after the plan was made, "
+                    "so the planned offset no longer matches the time. Run the command again."
+                )
+                raise RequestError(ErrorCode.OFFSET_OUT_OF_RANGE, "OFFSET_OUT_OF_RANGE", text)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteRecords) -> ChangeEvidence:
         context.report_sent(plan)
@@ -395,10 +410,18 @@ def _plan_lines(bounds: _Bounds) -> Iterator[str]:
         yield f"and {len(bounds) - _MAX_PLAN_LINES:,} more"
 
 
+def _why_nothing_is_deleted(change: DeleteRecords, bounds: _Bounds) -> str:
+    if change.time_ms is None or all(first == end for first, _, end in bounds.values()):
+        return f"it has no records before {change.time_text or f'offset {change.offset}'}."
+    return f"no partition starts with a record from before {change.time_text}. {_STOPS_EARLY}"
+
+
 def _plan_warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
     """Yield warnings about the cutoff time, partitions that will be emptied and lagging consumer groups."""
     if change.time_ms is not None:
         yield f"Records written before {change.time_text} will be deleted.{future_time_warning(change.time_ms)}"
+        if any(cutoff < end for _, cutoff, end in bounds.values()):
+            yield _STOPS_EARLY
     emptied = [index for index, (first, cutoff, end) in bounds.items() if cutoff == end > first]
     if emptied:
         yield f"{counted(len(emptied), 'partition')} will be left empty."

@@ -272,7 +272,7 @@ async def test_secret_values_are_neither_shown_nor_written_down(stage: Stage) ->
         (AlterConfig(ConfigOwner.topic("orders"), {"no.such": "1"}), "no.such is not a topic config"),
         (AlterConfig(ConfigOwner.broker(1), {"node.id": "1"}), "is read-only"),
         (DeleteRecords("orders", 0), "no records before offset 0"),
-        (DeleteRecords("orders", time_ms=0), "no records before 1970-01-01 00:00:00 UTC"),
+        (DeleteRecords("orders", time_ms=0), "starts with a record from before 1970-01-01 00:00:00 UTC"),
         (DeleteRecords("orders", 5, partitions=(7,)), "no partition 7"),
         (ElectLeaders({"orders": (0,)}), "preferred leader"),
         (ElectLeaders({"orders": (9,)}), "Partition orders-9 does not exist"),

@@ -9,6 +9,7 @@ import pytest
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import NothingToDoError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
@@ -52,3 +53,26 @@ async def test_a_coordinator_that_moves_during_the_search_is_reported(admin, ope
     admin.link.answers[ApiKey.OFFSET_FETCH] = respond_and_move
     plan = await operator_of().plan(DeleteRecords("orders", 6))
     assert "groups could not be checked" in " ".join(plan.warnings)
+
+
+async def test_a_deletion_by_time_is_refused_if_the_log_was_truncated_after_planning(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    with_groups(admin)
+    cluster, executor = LittleCluster(admin), operator_of()
+    plan = await executor.plan(DeleteRecords("orders", time_ms=8))
+    cluster.end = 3
+    with pytest.raises(RequestError, match="truncated"):
+        await executor.apply(plan, typed="orders")
+    assert not cluster.cut
+
+
+async def test_a_deletion_by_time_does_not_claim_that_no_older_records_remain(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    with_groups(admin)
+    LittleCluster(admin)
+    plan = await operator_of().plan(DeleteRecords("orders", time_ms=8))
+    assert any("older records follow" in warning for warning in plan.warnings)
+    with pytest.raises(NothingToDoError, match="older records follow"):
+        await operator_of().plan(DeleteRecords("orders", time_ms=0))
