@@ -18,6 +18,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.lazy_records import _count_older
 from ktui.adapters.records.partitioning.learner import PartitionerLearner
+from ktui.adapters.records.reading._late_start import TailBeginning
 from ktui.adapters.records.reading.budget import BandwidthLimiter, ThroughputMeter
 from ktui.adapters.records.reading.partition_cursor import SILENCE_TIMEOUT_S, PartitionCursor
 from ktui.adapters.records.reading.record_buffer import RecordReceiver
@@ -74,6 +75,7 @@ class TailContext:
         self.budget = BandwidthLimiter(spec.bytes_per_s)
         self.topic_id: bytes | None = None
         self.cursors: dict[int, PartitionCursor] = {}
+        self.beginning: TailBeginning | None = None
         self.learner: PartitionerLearner | None = None
         self.why_distrusted: str | None = None
         """The reason why partition prediction was abandoned, or None."""
@@ -197,7 +199,7 @@ class TailContext:
         """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""
         self.generation += 1
         self.order.refilter(None)
-        self.stopped = self.sentence = self.error = None
+        self.stopped = self.sentence = self.error = self.beginning = None
         self._notes = []
         self._clear_losses()
         for cursor in self.cursors.values():

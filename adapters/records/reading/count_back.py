@@ -39,18 +39,23 @@ async def adjust_starts_for_gaps(run: TailContext, pool: BrokerPool) -> None:
         return
     reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
 
+    # A partition that was positioned late counts back from an earlier end than its current one.
+    ends = {cursor.partition: (cursor.start or 0) + start.count for cursor in cursors}
+
     async def offset_from_end(cursor: PartitionCursor, count: int, farthest: int) -> int | None:
         """Return the offset of the record that is `count` records before the end, or None if it is unknown."""
         try:
             records = await NearbyRecords(reader, cursor.partition).last(
-                range(farthest, cursor.end or 0), count
+                range(farthest, ends[cursor.partition]), count
             )
         except AdapterError:
             return None  # The partition's reader will hit the same error and report it.
         return records[0].offset if records else None
 
     probed = [cursor for cursor in cursors if cursor.end][:_PROBED_PARTITIONS]
-    newest = await asyncio.gather(*(offset_from_end(cursor, 1, (cursor.end or 0) - 1) for cursor in probed))
+    newest = await asyncio.gather(
+        *(offset_from_end(cursor, 1, ends[cursor.partition] - 1) for cursor in probed)
+    )
     if None not in newest:
         return
     for group in _split_into_groups(cursors):

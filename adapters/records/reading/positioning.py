@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import assert_never
 
 from ktui.adapters.client._time_lookup.results import (
@@ -23,8 +23,9 @@ from ktui.adapters.common.errors import (
     RequestError,
     WrongClusterError,
 )
+from ktui.adapters.records.reading._late_start import WHY_UNKNOWN, TailBeginning, earlier_end
 from ktui.adapters.records.reading.context import TailContext
-from ktui.adapters.records.reading.lookup import TopicLookup
+from ktui.adapters.records.reading.lookup import TopicLookup, _by_leader
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor, format_partitions
 from ktui.adapters.records.tail_spec import Isolation
 from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
@@ -51,6 +52,7 @@ async def assign_start_offsets(run: TailContext, lookup: TopicLookup) -> None:
     Partitions that fail are retried later.
     """
     now = asyncio.get_running_loop().time()
+    run.beginning = run.beginning or TailBeginning()
     cursors = [
         cursor
         for cursor in run.cursors.values()
@@ -63,11 +65,12 @@ async def assign_start_offsets(run: TailContext, lookup: TopicLookup) -> None:
     committed = run.spec.isolation is Isolation.READ_COMMITTED
     # Before the first fetch, use the connections that fetches will need anyway.
     lane = Lane.TAIL if len(cursors) == len(run.cursors) else Lane.READ
-    earliest, (watermarks, latest), at_time = await asyncio.gather(
+    earliest, (watermarks, latest, listed_at), at_time = await asyncio.gather(
         lookup.offsets(leaders, OffsetSpec.EARLIEST, lane=lane),
         _list_end_offsets(lookup, leaders, lane, reads_committed=committed),
         _look_up_start_time(run, lookup, leaders, lane),
     )
+    earlier_ends = await _look_up_earlier_ends(run, lookup, cursors, latest, listed_at)
     if generation != run.generation:
         return
     if untimed := sorted(key for key, result in at_time.items() if isinstance(result, UntimedRecordsError)):
@@ -75,16 +78,18 @@ async def assign_start_offsets(run: TailContext, lookup: TopicLookup) -> None:
             f"{format_partitions(untimed)}: the records have no timestamps, so they cannot be found by time. "
             f"{_USE_OFFSET_HINT}."
         )
-    since = {key: _start_offset(result, watermarks.get(key)) for key, result in at_time.items()}
+    since = {
+        key: _start_offset(result, watermarks.get(key)) for key, result in at_time.items()
+    } | earlier_ends
     for cursor in cursors:
         _initialize_cursor(run, cursor, (earliest, watermarks, latest, since), start)
         result = at_time.get(cursor.partition)
-        if (
-            isinstance(result, InconclusiveLookupError)
-            and cursor.position is not None
-            and not cursor.is_added
-        ):
+        if cursor.position is None or cursor.is_added:
+            continue
+        if isinstance(result, InconclusiveLookupError):
             cursor.why_start_unknown = result.reason
+        elif cursor.partition in earlier_ends and cursor.position != cursor.log_start:
+            cursor.why_start_unknown = WHY_UNKNOWN
     run.is_dirty = True
 
 
@@ -129,21 +134,50 @@ def _clamp_position(context: TailContext, cursor: PartitionCursor, first: int, e
 
 async def _list_end_offsets(
     lookup: TopicLookup, leaders: Mapping[int, int], lane: Lane, *, reads_committed: bool
-) -> tuple[PartitionEnds, PartitionEnds]:
-    """Return the high watermarks and the readable end offsets.
+) -> tuple[PartitionEnds, PartitionEnds, Mapping[int, float]]:
+    """Return the high watermarks, the readable end offsets, and the loop time at which each end was listed.
 
     The high watermarks are requested first, so that a record produced between the requests does not look held
-    back.
+    back. No leader waits for another, because its ends would move meanwhile.
     """
-    watermarks = await lookup.offsets(leaders, OffsetSpec.LATEST, lane=lane)
-    if not reads_committed:
-        return watermarks, watermarks
-    responsive = {
-        partition: leader
-        for partition, leader in leaders.items()
-        if isinstance(watermarks.get(partition), int)
+    watermarks: dict[int, int | AdapterError] = {}
+    readable: dict[int, int | AdapterError] = {}
+    listed_at: dict[int, float] = {}
+
+    async def list_on(leader: int, partitions: list[int]) -> None:
+        ends = await lookup.offsets(dict.fromkeys(partitions, leader), OffsetSpec.LATEST, lane=lane)
+        watermarks.update(ends)
+        if reads_committed:
+            responsive = {key: leader for key, end in ends.items() if isinstance(end, int)}
+            ends = await lookup.offsets(responsive, OffsetSpec.LATEST, reads_committed=True, lane=lane)
+        readable.update(ends)
+        listed_at.update(dict.fromkeys(partitions, asyncio.get_running_loop().time()))
+
+    await asyncio.gather(*(list_on(*share) for share in _by_leader(leaders, leaders).items()))
+    return watermarks, readable, listed_at
+
+
+async def _look_up_earlier_ends(
+    run: TailContext,
+    lookup: TopicLookup,
+    cursors: Sequence[PartitionCursor],
+    ends: PartitionEnds,
+    listed_at: Mapping[int, float],
+) -> dict[int, int | AdapterError]:
+    """Return where each partition ended when a following tail began, if its end was listed too late to show that."""
+    beginning = run.beginning
+    if beginning is None or not run.spec.follows or not isinstance(run.spec.start, Latest | LastRecords):
+        return {}
+    leaders = {
+        cursor.partition: cursor.leader
+        for cursor in cursors
+        if isinstance(ends.get(cursor.partition), int) and not cursor.is_added
+        if beginning.is_late(listed_at[cursor.partition], has_failed=cursor.trouble is not None)
     }
-    return watermarks, await lookup.offsets(responsive, OffsetSpec.LATEST, reads_committed=True, lane=lane)
+    if not leaders:
+        return {}
+    results = await lookup._records_at_time(leaders, beginning.lookup_ms, run.topic_id, Lane.READ)
+    return {partition: earlier_end(result, ends[partition]) for partition, result in results.items()}
 
 
 async def _look_up_start_time(
@@ -205,19 +239,21 @@ def _initialize_cursor(
 
 
 def _requested_offset(start: Start, partition: int, earliest: int, latest: int, since: int | None) -> int:
-    """Return the offset that the start option selects in a partition, before it is clamped to the log."""
+    """Return the offset that the start option selects in a partition, before it is clamped to the log.
+
+    `since` is the result of a lookup by time, which replaces the end of the log.
+    """
+    end = latest if since is None else since
     match start:
-        case Latest():
-            return latest
+        case Latest() | Since():
+            return end
         case Earliest():
             return earliest
         case LastRecords(count):
-            return latest - count
+            return end - count
         case Offset(offset):
             return offset
         case StartOffsets(by_partition):
             return by_partition.get(partition, earliest)
-        case Since():
-            return latest if since is None else since
         case _:
             assert_never(start)
