@@ -19,6 +19,7 @@ from ktui.adapters.records._tail_status import (
     TailState,
 )
 from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords
 from ktui.frozen import frozen
 
 _MAX_NAMED_PARTITIONS: Final = 6
@@ -92,6 +93,8 @@ class ReadAccount:
     older_than_start: int
     is_read_through: bool
     """Whether every record that existed in one topic at the start was examined, so that "not found" is certain."""
+    starts_at_beginning: bool = False
+    """Whether each selected partition is known to have no record before its start."""
 
     def of_kind(self, *kinds: GapKind) -> list[Gap]:
         """Return the gaps of these kinds."""
@@ -175,7 +178,18 @@ def account_for(view: _Read) -> ReadAccount:
         gaps = [gap for gap in gaps if gap.kind is not GapKind.UNREAD]
     read = tuple(place.partition for place in view.places if place.is_read and not _was_never_read(place))
     gaps.sort(key=lambda gap: _RANK[gap.kind])
-    return ReadAccount(tuple(gaps), read, view.counts.older, _is_read_through(view, gaps))
+    is_read_through = _is_read_through(view, gaps)
+    return ReadAccount(tuple(gaps), read, view.counts.older, is_read_through, _starts_at_beginning(view))
+
+
+def _starts_at_beginning(view: _Read) -> bool:
+    if view.topics:
+        return all(topic.account.starts_at_beginning for topic in view.topics)
+    return bool(view.places) and all(
+        place.start is not None and place.log_start is not None and place.start <= place.log_start
+        for place in view.places
+        if place.is_read
+    )
 
 
 def _is_read_through(view: _Read, gaps: Sequence[Gap]) -> bool:
@@ -228,6 +242,7 @@ def _partition_gaps(view: _Read) -> Iterator[Gap]:
     if view.stopped is not StopReason.DELETED:
         yield from _unavailable_gaps(view, selected)
     yield from _start_gaps(topic, selected)
+    yield from _shortfall_gaps(view, selected)
     yield from _skipped_gaps(view, selected)
     if truncated := tuple(place.partition for place in view.places if place.was_truncated):
         verb = plural(len(truncated), "was", "were")
@@ -308,6 +323,25 @@ def _start_gaps(topic: str, selected: Sequence[PartitionPosition]) -> Iterator[G
             offset = f"offset {first.missing_start}" if is_shared else "the start offset"
             log = f", which {edge} at offset {first.start}" if len(places) == 1 else ""
             yield Gap(kind, topic, f"{offset} {fate} {name_partitions(partitions)}{log}", partitions)
+
+
+def _shortfall_gaps(view: _Read, selected: Sequence[PartitionPosition]) -> Iterator[Gap]:
+    """Yield the gap of partitions that returned fewer than their last N records, although older offsets exist."""
+    start = view.spec.start
+    if view.stopped is not StopReason.END or not isinstance(start, LastRecords):
+        return
+    short = tuple(
+        place.partition
+        for place in selected
+        if place.log_start is not None and (place.start or 0) > place.log_start and place.seen < start.count
+        if not (place.damaged or place.was_truncated)
+    )
+    if short:
+        reason = (
+            f"fewer than the last {counted(start.count, 'record')} were read in {name_partitions(short)}, "
+            "where compaction or transactions left offsets without records"
+        )
+        yield Gap(GapKind.START_UNKNOWN, view.spec.topic, reason, short)
 
 
 def _matching_gaps(view: _Read) -> Iterator[Gap]:

@@ -118,3 +118,6 @@ class PartitionPosition:
     """The reason that the offset for the start time is unknown."""
     was_truncated: bool = False
     """Whether the log lost its end during the read, so that records may have been removed or skipped."""
+    log_start: int | None = None
+    seen: int = 0
+    """The number of records scanned since `start`."""

@@ -206,6 +206,7 @@ class TailContext:
             cursor.start = cursor.position = cursor.stop = None
             cursor.last_epoch, cursor.is_added, cursor.is_out_of_range = -1, False, False
             cursor.pending_from = cursor.missing_start = cursor.why_start_unknown = None
+            cursor.seen = 0
         self.wake.set()
 
     @property
@@ -221,6 +222,7 @@ class TailContext:
         self._clear_losses()
         for cursor in self.cursors.values():
             cursor.position, cursor.last_epoch, cursor.pending_from = cursor.start, -1, None
+            cursor.seen = 0
         self.wake.set()
 
     def clear_topic_state(self) -> None:

@@ -9,10 +9,12 @@ from collections.abc import Sequence
 from typing import Final
 
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.reading.context import TailContext
-from ktui.adapters.records.reading.nearby import NearbyRecords
+from ktui.adapters.records.reading.nearby import _FETCH_BYTES, NearbyRecords
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.tail_spec import Isolation
 from ktui.adapters.records.tail_start import LastRecords
 
@@ -20,7 +22,7 @@ MAX_COUNT_BACK: Final = 1_000
 """The maximum number of records to count back. Larger counts use offsets, because counting reads each record twice."""
 _MAX_PARTITIONS: Final = 100
 _PROBED_PARTITIONS: Final = 3
-"""The number of partitions whose last offset is probed. A last offset without a record shows that there are gaps."""
+"""The number of partitions that are probed for gaps. The account reports a shortfall in the others."""
 _CONCURRENCY: Final = 4
 
 
@@ -40,33 +42,43 @@ async def adjust_starts_for_gaps(run: TailContext, pool: BrokerPool) -> None:
     reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
 
     # A partition that was positioned late counts back from an earlier end than its current one.
-    ends = {cursor.partition: (cursor.start or 0) + start.count for cursor in cursors}
-
-    async def offset_from_end(cursor: PartitionCursor, count: int, farthest: int) -> int | None:
-        """Return the offset of the record that is `count` records before the end, or None if it is unknown."""
-        try:
-            records = await NearbyRecords(reader, cursor.partition).last(
-                range(farthest, ends[cursor.partition]), count
-            )
-        except AdapterError:
-            return None  # The partition's reader will hit the same error and report it.
-        return records[0].offset if records else None
-
-    probed = [cursor for cursor in cursors if cursor.end][:_PROBED_PARTITIONS]
-    newest = await asyncio.gather(
-        *(offset_from_end(cursor, 1, ends[cursor.partition] - 1) for cursor in probed)
-    )
-    if None not in newest:
+    windows = {cursor: range(cursor.start or 0, (cursor.start or 0) + start.count) for cursor in cursors}
+    probed = cursors[:_PROBED_PARTITIONS]
+    if all(await asyncio.gather(*(_looks_dense(reader, one.partition, windows[one]) for one in probed))):
         return
     for group in _split_into_groups(cursors):
-        found = await asyncio.gather(
-            *(offset_from_end(cursor, start.count, cursor.log_start or 0) for cursor in group)
-        )
+        found = await asyncio.gather(*(_count_back(reader, cursor, windows[cursor]) for cursor in group))
         if run.generation != generation:
             return
         for cursor, offset in zip(group, found, strict=True):
             if offset is not None and cursor.position is not None:
                 cursor.start = cursor.position = min(offset, cursor.position)
+
+
+async def _looks_dense(reader: PartitionReader, partition: int, window: range) -> bool:
+    """Return whether each offset has a record, judging by one fetch and, if that is too small, by the last offset."""
+    stream = RecordStream(reader, partition, window, fetch_bytes=_FETCH_BYTES)
+    try:
+        records = await stream.read()
+        if stream.is_done:
+            return len(records) == len(window)
+        if len(records) < stream.position - window.start:
+            return False
+        return bool(await NearbyRecords(reader, partition).last(window[-1:], 1))
+    except AdapterError:
+        return False
+
+
+async def _count_back(reader: PartitionReader, cursor: PartitionCursor, window: range) -> int | None:
+    """Return the start that yields a record for each offset of the window, or as many as can be found."""
+    nearby, log = NearbyRecords(reader, cursor.partition), range(cursor.log_start or 0, window.stop)
+    try:
+        records = await nearby.last(log, len(window))
+    except AdapterError:
+        return None  # The partition's reader will hit the same error and report it.
+    if len(records) < len(window) and nearby._reads_left:
+        return log.start
+    return records[0].offset if records else None
 
 
 def _split_into_groups(cursors: Sequence[PartitionCursor]) -> list[Sequence[PartitionCursor]]:

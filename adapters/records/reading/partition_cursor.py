@@ -93,6 +93,8 @@ class PartitionCursor:
     """The number of batches that could not be read."""
     was_truncated: bool = False
     """Whether the log has lost its end since reading began."""
+    seen: int = 0
+    """The number of records scanned since `start`."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
@@ -213,6 +215,8 @@ class PartitionCursor:
             self.missing_start,
             self.why_start_unknown,
             self.was_truncated,
+            self.log_start,
+            self.seen,
         )
 
 

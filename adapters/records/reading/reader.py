@@ -405,12 +405,15 @@ class BrokerReader:
             if job.batches[0].has_no_time and context.filter.has_time_range:
                 context.note_once(NO_TIME)
             job.counts_only = context.spec.delivery is Delivery.COUNT_ONLY and context.filter.matches_all
+            cursor = context.cursors.get(job.partition)
             for step in scan(job, context):
                 if context.generation != generation:
                     return
                 if step.missing is not None:
                     await step.missing.over()
                 context.count_seen(step.seen)
+                if cursor is not None and context.generation == generation:
+                    cursor.seen += step.seen
                 if step.damage is not None:
                     self._report_damage(job.partition, step.damage)
                 if step.matched or job.counts_only:
@@ -418,7 +421,6 @@ class BrokerReader:
                 if pace.is_over():
                     await asyncio.sleep(pause_s)
                     pace.restart()
-            cursor = context.cursors.get(job.partition)
             if cursor is not None and context.generation == generation:
                 cursor.pending_from = None
                 context.order.advance(job.partition, max(batch.max_timestamp for batch in job.batches))

@@ -10,7 +10,7 @@ import json
 import shutil
 import sys
 import time
-from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager, suppress
 from datetime import UTC
 from functools import partial
@@ -93,6 +93,8 @@ class SearchProgress:
         self._is_long = False
         self._is_hidden = False
         self._line = ProgressLine()
+        self._printed: set[str] = set()
+        """The messages that were printed as text while following, which the summary does not repeat."""
 
     @asynccontextmanager
     async def track(self, reading: ActiveTail) -> AsyncIterator[None]:
@@ -130,6 +132,7 @@ class SearchProgress:
             write_error(json.dumps({"note": message, "time": iso_utc(time.time_ns() // 1_000_000)}) + "\n")
         else:
             self._line.show("")
+            self._printed.add(message)
             print_error(message)
 
     def update(self, view: TailSnapshot) -> None:
@@ -184,14 +187,16 @@ async def tail_topic(
                 _set_topic_width(columns, engine)
                 await printer.print_remaining(records)
             records.dropped = engine.state.matched - printer.begun
-            _print_summary(engine.state.view(), StopReason.INTERRUPT, as_json=as_json)
+            _print_summary(
+                engine.state.view(), StopReason.INTERRUPT, as_json=as_json, printed=progress._printed
+            )
         raise
     finally:
         await brokers.close()
     if not as_json and printer.first is not None and not engine.view.hints:
         for hint in tail_text.format_hints(printer.first, decoder):
             print_error(f"note: {hint}")
-    return _finish(engine, as_json=as_json)
+    return _finish(engine, as_json=as_json, printed=progress._printed)
 
 
 async def query_topic(
@@ -226,14 +231,14 @@ async def query_topic(
     except asyncio.CancelledError:
         with suppress(TimeoutError, BrokenPipeError):
             await asyncio.wait_for(_print_counts(runner, as_json=as_json, as_csv=as_csv), _FLUSH_TIMEOUT_S)
-        _print_summary(runner.view, StopReason.INTERRUPT, as_json=as_json)
+        _print_summary(runner.view, StopReason.INTERRUPT, as_json=as_json, printed=progress._printed)
         raise
     finally:
         await brokers.close()
     if spec.query.count_by is None:
         await printer.finish(runner.view)
     await _print_counts(runner, as_json=as_json, as_csv=as_csv)
-    return _finish(runner, as_json=as_json)
+    return _finish(runner, as_json=as_json, printed=progress._printed)
 
 
 async def _print_counts(runner: QueryRunner, *, as_json: bool, as_csv: bool) -> None:
@@ -284,7 +289,7 @@ def time_range_notes(spec: TailSpec) -> Iterator[str]:
         yield f"showing records before {format_timestamp_ms(spec.filter.until, UTC)}"
 
 
-def _finish(engine: ActiveTail, *, as_json: bool) -> int:
+def _finish(engine: ActiveTail, *, as_json: bool, printed: Collection[str]) -> int:
     """Print the summary and return the exit code. Raises the tail's error if it failed before it found any partition to
     report on.
     """
@@ -296,7 +301,7 @@ def _finish(engine: ActiveTail, *, as_json: bool) -> int:
         raise error
     if error is not None and as_json:
         print_error(str(error))
-    _print_summary(view, stopped, as_json=as_json)
+    _print_summary(view, stopped, as_json=as_json, printed=printed)
     if error is not None:
         return exit_code_for(error)
     return ExitCode.REFUSED if stopped is StopReason.DELETED else ExitCode.DONE
@@ -397,19 +402,23 @@ class _RecordPrinter:
                     await self.print(batch)
 
 
-def _print_summary(view: TailSnapshot, stopped: StopReason, *, as_json: bool) -> None:
-    """Print the tail's notes and summary to standard error, as text or JSON."""
+def _print_summary(
+    view: TailSnapshot, stopped: StopReason, *, as_json: bool, printed: Collection[str]
+) -> None:
+    """Print the tail's notes and summary to standard error, as text or JSON. Text omits what is `printed`."""
     if as_json:
         write_error(json.dumps(tail_json.summary_document(view, stopped)) + "\n")
         return
     for note in view.notes:
-        print_error(note)
+        if note not in printed:
+            print_error(note)
     has_no_matches = view.counts.seen and not view.counts.matched
     filter_hint = syntax_hint(view.spec.filter) if has_no_matches else None
     for hint in filter(None, (*view.hints, filter_hint)):
         print_error(f"note: {hint}")
     for message in filter(None, (*_gap_messages(view), view.account.older_note)):
-        print_note(message)
+        if message not in printed:
+            print_note(message)
     if (found := describe_topic_matches(view)) is not None:
         print_error(found)
     print_error(tail_text.tail_summary(view, stopped))

@@ -389,7 +389,8 @@ def _count_segments(
             )
         )
     ]
-    if is_filtered and counts.matched and isinstance(snapshot.spec.start, LastRecords):
+    has_older = isinstance(snapshot.spec.start, LastRecords) and not snapshot.account.starts_at_beginning
+    if is_filtered and counts.matched and has_older:
         parts.append(StatusSegment((TextRun(f"{key} to search further back", Tone.WARN),), rank=4))
     if older := snapshot.account.older_than_start:
         parts.append(
@@ -496,6 +497,6 @@ def empty_list_message(view: TailSnapshot, key: str) -> str:
         is_empty = isinstance(start, LastRecords | Earliest)
         return f"{'This topic is empty' if is_empty else 'No records yet'}. New records will appear here."
     no_matches = f"No matches in {counted(view.counts.seen, 'record')}"
-    if isinstance(start, Earliest):
+    if isinstance(start, Earliest) or account.starts_at_beginning:
         return f"{no_matches} (searched from the beginning). Waiting for new records."
     return f"{no_matches} ({safe(describe_start(start))}). Press {key} to search further back, or wait for new records."

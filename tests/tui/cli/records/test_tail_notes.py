@@ -1,10 +1,17 @@
 """Tests for the problems that `ktui tail -f` reports while it runs."""
 
+import asyncio
 from dataclasses import replace
 
+import pytest
+
+from ktui.adapters.records.reading.start import stream_tail
 from ktui.adapters.records.tail_snapshot import PartitionPosition, StopReason, TailCounts, TailSnapshot
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.tui.cli.records.tail_notes import LiveNotes
+from ktui.tui.cli.records.tail_runner import SearchProgress, _print_summary
+from tests.support.clusters.log_cluster import LogCluster
+from tests.support.virtual_time import run_virtual
 
 HEALTHY = TailSnapshot(TailSpec("orders"))
 FAILING = replace(HEALTHY, places=[PartitionPosition(2, 0, 0, 0, is_read=True, trouble="refused")])
@@ -55,3 +62,23 @@ def test_an_offline_partition_does_not_hide_a_later_outage() -> None:
     taken = [" ".join(notes.take(view, 5 * step)) for step, view in enumerate(views)]
     reported = {step: text.split()[3] for step, text in enumerate(taken) if text}
     assert reported == {1: "orders-2:", 5: "orders-3:", 9: "orders-3:"}
+
+
+def test_the_summary_does_not_repeat_a_live_note(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    async def run() -> None:
+        cluster, progress = LogCluster(), SearchProgress(is_wanted=True)
+        (log,) = cluster.create("t")
+        log.append([(b"k", b"v")] * 3)
+        log.append([(b"k", b"v")] * 3)
+        async with stream_tail(cluster, TailSpec("t")) as (engine, _), progress.track(engine):
+            await asyncio.sleep(2)
+            log.batches.pop()
+            await asyncio.sleep(5)
+            engine.state.note("Not printed yet.")
+        _print_summary(engine.state.view(), StopReason.INTERRUPT, as_json=False, printed=progress._printed)
+
+    run_virtual(run(), monkeypatch)
+    errors = capsys.readouterr().err
+    assert (errors.count("truncated to offset 3"), errors.count("Not printed yet.")) == (1, 1)

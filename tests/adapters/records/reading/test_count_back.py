@@ -1,0 +1,91 @@
+"""A tail of the last N records returns N records, or reports that it has not."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from ktui.adapters.records.filters.parser import parse_filter
+from ktui.adapters.records.reading.start import start_tail
+from ktui.adapters.records.tail_snapshot import TailSnapshot
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords
+from ktui.tui.views.tail.lines import counts_line, empty_list_message
+from ktui.widgets.text.cells import plain
+from tests.support.clusters.log_cluster import FakePartition, LogCluster
+from tests.support.virtual_time import run_virtual
+
+RECORD = (b"k", b"v")
+
+
+def read(cluster: LogCluster, spec: TailSpec, monkeypatch: pytest.MonkeyPatch) -> TailSnapshot:
+    async def run() -> TailSnapshot:
+        tail = await start_tail(cluster, spec)
+        await asyncio.sleep(60)
+        return tail.view
+
+    return run_virtual(run(), monkeypatch)
+
+
+def last(count: int) -> TailSpec:
+    return TailSpec("t", LastRecords(count), follows=False)
+
+
+def fill_compacted(log: FakePartition) -> None:
+    log.append([RECORD] * 30)
+    log.append_gap(99)
+    log.append([RECORD] * 2)
+
+
+def test_a_compacted_log_returns_the_last_records(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = LogCluster()
+    fill_compacted(cluster.create("t")[0])
+    view = read(cluster, last(10), monkeypatch)
+    assert ([one.offset for one in view.window], view.is_complete) == ([*range(22, 30), 129, 130], True)
+
+
+@pytest.mark.parametrize(("count", "first"), [(10, 25), (30, 3)])
+def test_transactions_before_a_plain_record_are_counted(
+    count: int, first: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = LogCluster()
+    (log,) = cluster.create("t")
+    log.append_gap(3)
+    for _ in range(20):
+        log.begin_transaction()
+        log.end_transaction(commit=True)
+    log.append([RECORD])
+    view = read(cluster, last(count), monkeypatch)
+    assert ([one.offset for one in view.window], view.is_complete) == (list(range(first, 44, 2)), True)
+
+
+def test_a_dense_log_is_probed_with_one_fetch(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = LogCluster()
+    cluster.create("t")[0].append([RECORD] * 30)
+    view = read(cluster, last(10), monkeypatch)
+    assert (len(view.window), view.is_complete, len(cluster.fetches)) == (10, True, 2)
+
+
+def test_a_shortfall_in_a_partition_that_was_not_probed_is_a_gap(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = LogCluster()
+    *dense, compacted = cluster.create("t", 4)
+    for log in dense:
+        log.append([RECORD] * 30)
+    fill_compacted(compacted)
+    view = read(cluster, last(10), monkeypatch)
+    assert [(gap.kind, gap.partitions) for gap in view.account.gaps] == [("start-unknown", (3,))]
+
+
+@pytest.mark.parametrize(("count", "is_offered"), [(29, True), (30, False)])
+def test_searching_further_back_is_offered_only_if_older_records_exist(
+    count: int, is_offered: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = LogCluster()
+    cluster.create("t")[0].append([RECORD] * 30)
+    found, missed = (
+        read(cluster, TailSpec("t", LastRecords(count), parse_filter(text, 0)), monkeypatch)
+        for text in ("value=v", "value=other")
+    )
+    status = " ".join(plain(segment.runs) for segment in counts_line(found, width=200, key="b"))
+    assert ["further back" in text for text in (status, empty_list_message(missed, "b"))] == [is_offered] * 2
