@@ -383,7 +383,7 @@ def _controllers_for_majority(problem: Problem) -> str:
     missing, needed = list(map(str, problem.about.controllers)), -(problem.effect.may_fail or 0)
     if not missing:
         return "the controllers"
-    if needed >= len(missing):
+    if not 0 < needed < len(missing):
         return f"{plural(len(missing), 'controller')} {join_with_conjunction(missing, 'and')}"
     return (
         f"controller {join_with_conjunction(missing, 'or')}"

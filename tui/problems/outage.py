@@ -88,7 +88,7 @@ def _summarize(snapshot: ClusterSnapshot, times: TimeFormatter) -> OutageSummary
         if problem.kind is ProblemKind.ZOOKEEPER_UNREACHABLE:
             return _controller_outage(_NO_ZOOKEEPER, problem, times, snapshot)
         if problem.kind is ProblemKind.NO_CONTROLLER:
-            return _controller_outage(_no_controller_headline(snapshot), problem, times, snapshot)
+            return _controller_outage(_no_controller_headline(snapshot, problem), problem, times, snapshot)
     return None
 
 
@@ -140,7 +140,7 @@ def _discovery_outage() -> OutageSummary:
     )
 
 
-def _no_controller_headline(snapshot: ClusterSnapshot) -> str:
+def _no_controller_headline(snapshot: ClusterSnapshot, problem: Problem) -> str:
     """Explain why there is no active controller, based on how many controllers are responding."""
     queried = snapshot.controllers
     responding, needed = sum(1 for controller in queried if controller.answers), quorum_majority(len(queried))
@@ -154,6 +154,8 @@ def _no_controller_headline(snapshot: ClusterSnapshot) -> str:
     status = f"{voting} of {len(queried)} {'controllers' if voting == responding else 'voters'} responding"
     if voting < needed:
         return f"The quorum has no majority: {status}, {needed} required."
+    if problem.next is SuggestedAction.START:
+        return f"The quorum has no leader: {status}, votes unconfirmed."
     return f"The quorum is electing a leader: {status}."
 
 
@@ -175,7 +177,7 @@ def _recovery_advice(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, 
             "check that the controllers are running. Do not stop any broker.",
         )
     start = next_step(problem).words
-    is_choice = -(problem.effect.may_fail or 0) < len(problem.about.controllers)
+    is_choice = 0 < -(problem.effect.may_fail or 0) < len(problem.about.controllers)
     if is_choice and len(problem.about.controllers) == 2:
         start += " (either is enough)"
     newest = (

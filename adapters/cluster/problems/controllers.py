@@ -101,6 +101,8 @@ def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
     down = unresponsive_controllers(probes)
     responding = sum(1 for probe in probes if probe.answers)
     shortfall = quorum_majority(len(probes)) - sum(probe.can_vote for probe in probes) if probes else 0
+    # Only a leader reports replaced disks. If ktui never saw one, a controller that responds may have no vote.
+    are_voters_confirmed = any(probe.log_end is not None for probe in probes)
     return Problem(
         ProblemKind.NO_CONTROLLER,
         ProblemSubject(controllers=tuple(probe.id for probe in down if probe.id is not None)),
@@ -112,7 +114,7 @@ def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
             stalled=count_stalled(snapshot),
         ),
         SuggestedAction.START
-        if down and shortfall > 0
+        if down and (shortfall > 0 or not are_voters_confirmed)
         else SuggestedAction.WAIT
         if probes and shortfall <= 0
         else SuggestedAction.LOOK,

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.cluster.elections import UncleanElection
 from ktui.adapters.cluster.model import BrokerState, ControllerProbe
 from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_health
@@ -146,3 +148,15 @@ def test_a_replaced_voter_does_not_count_towards_an_election() -> None:
     (problem,) = ProblemDetector().check(leaderless, now=NOW).counted_problems
 
     assert (problem.next, problem.about.controllers) == (SuggestedAction.START, (102,))
+
+
+@pytest.mark.parametrize(("log_end", "step"), [(None, "start controller 103"), (5_000, "wait")])
+def test_responding_controllers_are_a_majority_only_if_a_leader_confirmed_their_disks(
+    log_end: int | None, step: str
+) -> None:
+    probes = tuple(ControllerProbe(node, "c:1", node != 103, log_end=log_end) for node in (101, 102, 103))
+    leaderless = cluster(ORDERS, quorum=None, controller=None, has_no_controller=True, controllers=probes)
+
+    (problem,) = ProblemDetector().check(leaderless, now=NOW).counted_problems
+
+    assert shell_step(problem) == step
