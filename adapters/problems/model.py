@@ -229,7 +229,10 @@ class Problem:
     is_put_off: bool = False
     """Whether the user has snoozed the problem."""
     start_first: tuple[int, ...] | None = None
-    """The brokers to start before a missing broker that may hold stale replicas. It is empty if they are unknown."""
+    """The brokers to start before a missing broker that may hold stale replicas. It is empty if they are unknown.
+
+    For a lost quorum of combined nodes, these are the voters that are down, in a safe start order.
+    """
     replication_factor: int = 2
     """The replication factor that `SuggestedAction.REASSIGN` suggests."""
     failure: FailureKind | None = None

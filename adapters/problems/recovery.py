@@ -90,7 +90,8 @@ def _broker_steps(pending: Sequence[Problem]) -> Iterator[RecoveryStep]:
 
 
 def with_prerequisites(problems: Sequence[Problem]) -> list[Problem]:
-    """Mark the brokers that cannot rejoin until ZooKeeper or the quorum is back."""
+    """Mark the brokers that cannot rejoin until ZooKeeper or the quorum is back, and the voters' order."""
+    problems = _with_voter_order(problems)
     lost = (each for kind in CONTROL_PLANE_KINDS for each in problems if each.kind is kind)
     blocker = next((problem for problem in lost if problem.next is SuggestedAction.START), None)
     return [
@@ -101,3 +102,23 @@ def with_prerequisites(problems: Sequence[Problem]) -> list[Problem]:
         else problem
         for problem in problems
     ]
+
+
+def _with_voter_order(problems: Sequence[Problem]) -> list[Problem]:
+    """Give the controllers of combined nodes their brokers' start order, since starting one starts both."""
+    brokers = {problem.about.broker: problem for problem in problems if problem.kind in _BROKER_KINDS}
+
+    def ordered(problem: Problem) -> Problem:
+        about = problem.about
+        nodes = about.controllers if about.controller is None else (about.controller,)
+        if problem.next is not SuggestedAction.START or not all(node in brokers for node in nodes):
+            return problem
+        voters = [brokers[node] for node in nodes]
+        if not any(voter.start_first for voter in voters):
+            return problem
+        if problem.kind is ProblemKind.CONTROLLER_MISSING:
+            return replace(problem, start_first=voters[0].start_first)
+        order = (voter.about.broker for step in _broker_steps(voters) for voter in step)
+        return replace(problem, start_first=tuple(node for node in order if node is not None))
+
+    return list(map(ordered, problems))

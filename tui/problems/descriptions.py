@@ -336,6 +336,8 @@ def _describe_start(problem: Problem) -> str:
         is_quorum = problem.blocked_by is ProblemKind.NO_CONTROLLER
         return "restore quorum first" if is_quorum else "start ZooKeeper first"
     if first := [*map(str, problem.start_first or ())]:
+        if problem.kind is ProblemKind.NO_CONTROLLER:
+            return f"{_start_verb(problem)} broker {', then broker '.join(first)}"
         return f"start {plural(len(first), 'broker')} {join_with_conjunction(first, 'and')} first"
     return f"{_start_verb(problem)} {_component_to_start(problem)}"
 

@@ -169,6 +169,13 @@ def test_the_recovery_list_starts_with_what_the_rest_depends_on(
     assert shell_step(found.by_key["broker-missing:3"]) == own_step
 
 
+def test_the_controllers_of_combined_nodes_start_in_the_order_of_their_brokers() -> None:
+    found = problems(without_quorum(1, voters=(1, 2, 3))).by_key
+    assert shell_step(found["no-controller"]) == "start broker 3, then broker 2"
+    assert shell_step(found["controller-missing:2"]) == "start broker 3 first"
+    assert shell_step(found["controller-missing:3"]) == "start controller 3"
+
+
 def test_a_silent_broker_is_a_warning_on_every_screen_and_changes_no_exit_code() -> None:
     snapshot = cluster(1, 2, replace(up(3), silent_since=START)).reducer.snapshot
     assert "not responding" in text(*broker_rows.rows(snapshot, TIMES, START)[2].cells)

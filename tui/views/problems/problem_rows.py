@@ -190,8 +190,9 @@ class ProblemListRows:
             or problem.next not in (SuggestedAction.START, SuggestedAction.UNREGISTER)
         ):
             return runs
-        if problem.start_first:
-            return (TextRun(f"start {','.join(map(str, problem.start_first))} first"),)
+        is_order = problem.kind is ProblemKind.NO_CONTROLLER
+        if first := problem.start_first:
+            return (TextRun(f"start {','.join(map(str, first[:1] if is_order else first))} first"),)
         if problem.kind is ProblemKind.NO_CONTROLLER:
             return (TextRun("restore quorum"),)
         if problem.may_be_running:
