@@ -74,6 +74,8 @@ class FailureKind(StrEnum):
     TUNNEL_SSH_CONNECT = "tunnel-ssh-connect"
     TUNNEL_SSH_LOST = "tunnel-ssh-lost"
     TUNNEL_PROXY = "tunnel-proxy"
+    ZOOKEEPER_SUSPECTED = "zookeeper-suspected"
+    """A broker has not responded to a request that needs ZooKeeper, which may therefore be down."""
 
     @property
     def is_authentication(self) -> bool:
@@ -85,7 +87,7 @@ class FailureKind(StrEnum):
         """Return whether the cause may lie anywhere between ktui and the server."""
         return self._is_tunnel or self in (
             self.OTHER, self.TIMEOUT, self.CLOSED, self.NOT_TLS, self.TLS_REQUIRED, self.SASL_REQUIRED,
-            self.OPEN_FILES, self.WRONG_CLUSTER, self.UNKNOWN_ADDRESS,
+            self.OPEN_FILES, self.WRONG_CLUSTER, self.UNKNOWN_ADDRESS, self.ZOOKEEPER_SUSPECTED,
         )  # fmt: skip
 
     @property

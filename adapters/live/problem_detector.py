@@ -20,6 +20,7 @@ from ktui.adapters.cluster.problems._flapping import FlappingBrokers
 from ktui.adapters.cluster.problems._replaced_disks import ReplacedDisks
 from ktui.adapters.cluster.problems.brokers import (
     _check_cut_off_brokers,
+    _mark_if_zookeeper_suspected,
     check_cluster_mismatch,
     check_cluster_unreachable,
     check_down_brokers,
@@ -124,7 +125,10 @@ class ProblemDetector:
             self._check_snapshot(snapshot, now)
         self._last_inputs, self.changes_at = inputs, connector_problems.next_escalation_time(connectors, now)
         found = [problem for check in TIME_DEPENDENT_CHECKS for problem in check(snapshot)]
-        found += (mark_if_starting(snapshot, problem) for problem in self._cluster_problems)
+        found += (
+            _mark_if_zookeeper_suspected(snapshot, mark_if_starting(snapshot, problem))
+            for problem in self._cluster_problems
+        )
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
         found += connector_problems.connector_problems(connectors, now)
         found += check_slow_brokers(self.slow_brokers, snapshot)

@@ -236,7 +236,10 @@ class Problem:
     replication_factor: int = 2
     """The replication factor that `SuggestedAction.REASSIGN` suggests."""
     failure: FailureKind | None = None
-    """Why the cluster is unreachable. For `SuggestedAction.AUTHENTICATE`, this is the kind of credentials."""
+    """Why the cluster is unreachable. For `SuggestedAction.AUTHENTICATE`, this is the kind of credentials.
+
+    With `blocked_by`, it is the failure that makes ktui suspect a blocker that it cannot confirm.
+    """
     blocked_by: ProblemKind | None = None
     """The kind of problem that must be fixed before this problem's next step can work."""
     may_be_running: bool = False

@@ -11,6 +11,7 @@ from ktui.adapters.problems.model import (
     Problem,
     ProblemKind,
     ProblemSubject,
+    Severity,
     SuggestedAction,
 )
 
@@ -20,6 +21,14 @@ RecoveryStep: TypeAlias = tuple[Problem, ...]
 _ACTIONS: Final = (SuggestedAction.START, SuggestedAction.CHECK_BROKER, SuggestedAction.RESTART_BROKER)
 _DOWN_KINDS: Final = (ProblemKind.BROKER_FENCED, ProblemKind.BROKER_MISSING)
 _BROKER_KINDS: Final = (ProblemKind.BROKER_NOT_RESPONDING, ProblemKind.BROKER_MISSING)
+_CHECK_ZOOKEEPER: Final = Problem(
+    ProblemKind.ZOOKEEPER_UNREACHABLE,
+    ProblemSubject(),
+    Severity.AMBER,
+    next=SuggestedAction.START,
+    may_be_running=True,
+)
+"""The step for a ZooKeeper that is only suspected to be down, and so is not among the problems."""
 
 
 def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
@@ -37,7 +46,8 @@ def recovery_steps(problems: Iterable[Problem]) -> list[RecoveryStep]:
         each for each in listed if each.kind is ProblemKind.BROKER_FENCED and each.about.broker in awaited
     ]
     broker_ids = {problem.about.broker for problem in brokers}
-    steps: list[RecoveryStep] = []
+    is_zookeeper_suspected = any(problem.blocked_by and problem.failure for problem in brokers)
+    steps: list[RecoveryStep] = [(_CHECK_ZOOKEEPER,)] if is_zookeeper_suspected else []
     voters: set[int] = set()
     for problem in (each for kind in CONTROL_PLANE_KINDS for each in listed if each.kind is kind):
         if problem.next is not SuggestedAction.START:

@@ -330,6 +330,8 @@ def next_step(problem: Problem) -> NextStep:
 
 def _describe_start(problem: Problem) -> str:
     """Say what to start: the problem's own node, or whatever must be running before it."""
+    if problem.blocked_by is not None and problem.failure is not None:
+        return "check ZooKeeper first"
     if problem.may_be_network:
         return "check the network and brokers"  # a dropped VPN looks the same as hosts that are down
     if problem.blocked_by is not None:

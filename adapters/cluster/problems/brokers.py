@@ -13,6 +13,7 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import (
     CLUSTER_MISMATCH,
     NO_BROKER,
+    NO_ZOOKEEPER,
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -36,6 +37,7 @@ from ktui.adapters.cluster.problems.replica_deficits import (
 )
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.problems.model import (
     Problem,
     ProblemImpact,
@@ -186,6 +188,17 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             may_follow_from=(CLUSTER_UNREACHABLE_KEY,),
             start_first=first,
         )
+
+
+def _mark_if_zookeeper_suspected(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
+    """Mark a missing broker as blocked if ZooKeeper may be down and ktui cannot query it directly."""
+    if problem.kind is not ProblemKind.BROKER_MISSING or SourceName.ZOOKEEPER in snapshot.sources:
+        return problem
+    suspected = FailureKind.ZOOKEEPER_SUSPECTED
+    is_confirmed = any((fault.what, fault.where) == NO_ZOOKEEPER for fault in snapshot.faults)
+    if is_confirmed or all(fault.kind is not suspected for fault in snapshot.faults):
+        return problem
+    return replace(problem, blocked_by=ProblemKind.ZOOKEEPER_UNREACHABLE, failure=suspected)
 
 
 def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:

@@ -22,9 +22,11 @@ from ktui.adapters.cluster.model import (
     Controller,
     ControllerProbe,
     Mode,
+    ReadFailure,
 )
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import FailureKind
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.problems.tracker import ProblemsSnapshot
@@ -174,6 +176,22 @@ def test_the_controllers_of_combined_nodes_start_in_the_order_of_their_brokers()
     assert shell_step(found["no-controller"]) == "start broker 3, then broker 2"
     assert shell_step(found["controller-missing:2"]) == "start broker 3 first"
     assert shell_step(found["controller-missing:3"]) == "start controller 3"
+
+
+@pytest.mark.parametrize(
+    ("kind", "steps", "own_step"),
+    [
+        (FailureKind.ZOOKEEPER_SUSPECTED, "check ZooKeeper, then start broker 3,", "check ZooKeeper first"),
+        (FailureKind.TIMEOUT, "start broker 3,", "start broker 3"),
+    ],
+)
+def test_a_suspected_zookeeper_is_checked_first(kind: FailureKind, steps: str, own_step: str) -> None:
+    fault = ReadFailure("min.insync.replicas", "cluster", "not read", START, kind=kind)
+    snapshot = replace(cluster(1, mode=Mode.ZOOKEEPER).reducer.snapshot, faults=(fault,))
+    found = problems(snapshot)
+    newer = found.by_key["broker-missing:3"]
+    assert text(next_step_line(newer, snapshot, str, 120, found.problems)).startswith(f"Next: {steps}")
+    assert shell_step(newer) == own_step
 
 
 def test_a_silent_broker_is_a_warning_on_every_screen_and_changes_no_exit_code() -> None:

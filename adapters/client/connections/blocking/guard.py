@@ -24,6 +24,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
     ConnectionLostError,
+    FailureKind,
     NoResponseError,
     ProtocolError,
     RequestWithheldError,
@@ -238,10 +239,12 @@ class _Admission:
         """Sleep briefly. Raises WithheldFromBrokerError if further waiting is pointless."""
         if slots.stuck(_conflicting_slots(view)):
             brokers = (slot.broker for slot in slots.stuck((view.broker, *view.brokers)))
-            raise self._withheld_error(
+            error = self._withheld_error(
                 f"ZooKeeper may be down (no response from {format_brokers(brokers)}). Once it is back, run ktui "
                 "doctor --retry-zookeeper (or :retry-zookeeper in the console)"
             )
+            error.kind = FailureKind.ZOOKEEPER_SUSPECTED
+            raise error
         if self._loop.time() + _POLL_S >= until:
             reason = (
                 f"{format_brokers([view.broker])} is still working on an earlier request, so ZooKeeper may be slow "

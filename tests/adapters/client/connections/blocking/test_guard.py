@@ -129,8 +129,11 @@ async def test_a_killed_process_leaves_the_broker_protected() -> None:
         finally:
             process.kill()
             await process.wait()
-        with pytest.raises(RequestWithheldError, match=r"ZooKeeper may be down.*broker 1.*--retry-zookeeper"):
+        with pytest.raises(
+            RequestWithheldError, match=r"ZooKeeper may be down.*broker 1.*--retry-zookeeper"
+        ) as raised:
             await describe(link_to(pool))
+        assert raised.value.kind == "zookeeper-suspected"
         assert cluster.most_blocked == 1
 
 
