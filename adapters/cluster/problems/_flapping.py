@@ -116,6 +116,8 @@ def _with_flapping(
         is_own = other.kind in _SYMPTOMS and broker in (other.about.broker, other.about.controller)
         is_down = is_own and other.kind in DOWN_BROKER_KINDS.values()
         if is_own and other.severity is not Severity.RED and (is_recent or not is_down):
+            if other.effect.partitions > problem.effect.partitions:  # Collapsed lists show only the cause.
+                problem = replace(problem, effect=replace(other.effect, count=problem.effect.count))
             yield replace(other, may_follow_from=(*other.may_follow_from, problem.key))
             continue
         if is_down:

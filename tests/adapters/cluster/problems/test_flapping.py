@@ -68,3 +68,16 @@ def test_one_drop_after_a_long_sleep_does_not_continue_the_flapping() -> None:
     detector.check(HEALTHY, now=NOW + 10)
 
     assert counted(detector.check(DOWN, now=NOW + 7_200)) == ["amber broker-missing:2"]
+
+
+def test_a_flapping_broker_has_the_impact_of_its_catch_up() -> None:
+    detector = after_cycles(4, DOWN)
+    catching_up = cluster(with_isr("a", (1, 3)), with_isr("b", (1, 3)))
+
+    (problem,) = detector.check(catching_up, now=NOW + 10).counted_problems
+    assert (problem.key, problem.effect.one_from_refusing, problem.effect.count) == (
+        "broker-flapping:2",
+        2,
+        4,
+    )
+    assert detector.check(HEALTHY, now=NOW + 20).by_key[problem.key].effect.partitions == 0
