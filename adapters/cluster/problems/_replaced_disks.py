@@ -20,10 +20,11 @@ from ktui.adapters.cluster.problems.replica_deficits import count_deficits
 from ktui.adapters.cluster.problems.unclean import UNATTENDED_RETENTION_S
 from ktui.adapters.cluster.replica_sets import intern_replicas
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.formats import first_few
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, ProblemSubject, Severity
 
 _LOSS_KINDS: Final = (ProblemKind.UNCLEAN_ELECTION, ProblemKind.PARTITIONS_OFFLINE)
+_MAX_NAMED_PARTITIONS: Final = 5
 _RETURN_S: Final = 120.0
 """An unclean election or an offline partition is part of the broker's return if it begins within this time."""
 
@@ -43,8 +44,8 @@ class _Replacement:
     is_dated: bool
     """Whether ktui saw the old disk in use, so that `seen_at` is when the broker returned."""
     lost_partitions: int
-    lost_topics: list[str]
-    """The topics that had their only replica of some partition on the old disk."""
+    only_replicas: list[str]
+    """The partitions that had their only replica on the old disk, as in `orders-0`."""
 
 
 class ReplacedDisks:
@@ -132,14 +133,16 @@ def _listed_old_disk(quorum: Quorum, broker: int) -> _Disk | None:
 
 
 def _count_losses(snapshot: ClusterSnapshot, broker: int) -> tuple[int, list[str]]:
-    """Count the partitions whose only in-sync replica is on this broker, and name the single-replica topics."""
+    """Count the partitions whose only in-sync replica is on this broker, and name those with no other replica."""
     alone = intern_replicas((broker,))
-    counts = {
-        name: column(topic.table, Column.REPLICAS).tolist().count(alone)
+    only_replicas = [
+        f"{name}-{index}"
         for chunk in snapshot.topics.chunks
         for name in single_replica_topics(chunk)
         if (topic := snapshot.topics.get(name)) is not None
-    }
+        for index, replicas in enumerate(column(topic.table, Column.REPLICAS))
+        if replicas == alone
+    ]
     last_in_sync = sum(
         count
         for deficit, count in count_deficits(snapshot.topics).items()
@@ -147,7 +150,7 @@ def _count_losses(snapshot: ClusterSnapshot, broker: int) -> tuple[int, list[str
         and len(deficit.out) > 1
         and deficit.last_in_sync == (broker,)
     )
-    return sum(counts.values()) + last_in_sync, [name for name, count in counts.items() if count]
+    return len(only_replicas) + last_in_sync, only_replicas
 
 
 def _with_replacement(
@@ -197,10 +200,12 @@ def _is_consequence(other: Problem, snapshot: ClusterSnapshot, disk: Problem) ->
 
 
 def _reason(broker: Broker, replacement: _Replacement) -> str:
-    """Name the topics that had no other replica, the new address if there is one, and both directory IDs."""
-    old, topics, parts = replacement.old, replacement.lost_topics, []
-    if topics:
-        parts.append(f"it had the only replica of {topics[0]}{and_more(len(topics) - 1)}")
+    """Name the partitions that had no other replica, the new address if there is one, and both directory IDs."""
+    old, parts = replacement.old, []
+    if replacement.only_replicas:
+        parts.append(
+            f"it had the only replica of {first_few(replacement.only_replicas, _MAX_NAMED_PARTITIONS)}"
+        )
     if old.address is not None and (address := _address(broker)) not in (None, old.address):
         parts.append(f"its address changed from {old.address} to {address}")
     parts.append(f"its directory ID changed from {old.directory_id} to {replacement.new_directory_id}")

@@ -46,7 +46,7 @@ def test_an_empty_disk_under_the_only_replica_is_critical_and_names_the_new_addr
 
     assert (problem.key, problem.severity, problem.effect.may_have_lost) == (KEY, "red", 1)
     assert (problem.about.directory_id, problem.about.new_directory_id) == (OLD_DISK, NEW_DISK)
-    assert all(fact in (problem.reason or "") for fact in ("solo", "10.0.0.13:9092", "10.0.0.13:9999"))
+    assert all(fact in (problem.reason or "") for fact in ("of solo-0;", "10.0.0.13:9092", "10.0.0.13:9999"))
 
 
 def test_an_empty_disk_of_the_last_in_sync_replica_is_critical() -> None:
@@ -119,6 +119,7 @@ def test_a_voter_with_a_new_disk_must_be_removed_by_its_old_directory_id() -> No
 
     assert (problem.key, problem.next) == ("controller-missing:103", SuggestedAction.REPLACE_VOTER)
     assert f"--controller-id 103 --controller-directory-id {OLD_DISK}" in shell_step(problem)
+    assert shell_step(problem).count("kafka-metadata-quorum --bootstrap-server ") == 2
     assert snapshot.quorum is not None
     assert voter_health(snapshot, snapshot.quorum.voters[2]).condition is NodeCondition.REPLACED
 
