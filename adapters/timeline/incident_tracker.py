@@ -262,11 +262,32 @@ class IncidentTracker:
                 self.store.remove(unattributed)
                 if self._latest_by_group.get(unattributed.group) is unattributed:
                     del self._latest_by_group[unattributed.group]
+        if has_left:
+            adopted |= self._adopt_handovers(incident, broker, at)
         if adopted:
             self._waiting = [
                 (incident if id(pending) in adopted else current, pending)
                 for current, pending in self._waiting
             ]
+
+    def _adopt_handovers(self, incident: Incident, broker: int, at: float) -> set[int]:
+        """Move a controlled shutdown's leader moves into its incident, and return the `id` of each moved item.
+
+        In a rolling restart, they first look like a preferred leader election after the previous broker's return.
+        """
+        adopted: set[int] = set()
+        for other in self._brokers.values():
+            if other is incident or not self.store.contains(other):
+                continue
+            for item in list(other.held):
+                is_recent = _is_within(ATTRIBUTION_WINDOW_S, item.part.stamp.seen_at, at)
+                if item.is_return and broker in item.ties.away and is_recent:
+                    item.is_return = False
+                    other.remove(item)
+                    self.store.put(other)
+                    self._add_item(incident, item)
+                    adopted.add(id(item))
+        return adopted
 
     def close_healed(self, shares: Mapping[int, BrokerShare]) -> None:
         """Close the incidents whose broker is back and has all of its replicas in sync."""

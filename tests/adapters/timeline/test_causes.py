@@ -274,3 +274,18 @@ def test_leaders_of_others_that_are_found_meanwhile_are_no_part_of_it() -> None:
     scripted.wait(0.3)
     scripted.tell(scripted.topics(topic("b", partition(0), partition(1, 3, epoch=2))))
     assert [counts(s) for s in scripted.stories if s.head is None] == [{"leader-moved": 1}]
+
+
+def test_a_controlled_shutdown_keeps_its_leader_moves_in_a_rolling_restart() -> None:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(A)
+    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(A, 2)))
+    scripted.wait(40)
+    rejoined = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
+    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(rejoined))
+    scripted.wait(60)
+    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
+    scripted.wait(3)
+    scripted.tell(scripted.brokers(2, 3))
+    moves = {group.head.broker: counts(group).get("leader-moved") for group in scripted.stories}
+    assert moves == {1: 1, 2: 1}
