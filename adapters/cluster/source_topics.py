@@ -28,7 +28,7 @@ from ktui.adapters.cluster.partitions import (
     partition_at,
     with_partitions,
 )
-from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings
+from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, Topic, TopicMap, TopicSettings, _table_to_count
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.aliases import method_aliases
 
@@ -289,7 +289,9 @@ def _diff_with_rows(current: Topic, table: bytes, rows: bytes) -> TopicDiff:
 def _table_change(pair: TopicDiff) -> tuple[bytes, bytes, bytes | None]:
     """Return the old table, the new table and the changed rows. A missing topic has an empty table."""
     old, new, rows = pair
-    return b"" if old is None else old.table, b"" if new is None else new.table, rows
+    if (old is not None and old.is_deleting) or (new is not None and new.is_deleting):
+        rows = None
+    return b"" if old is None else _table_to_count(old), b"" if new is None else _table_to_count(new), rows
 
 
 def without_older_epochs(held: bytes, fresh: bytes) -> bytes:

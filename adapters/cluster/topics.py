@@ -205,6 +205,11 @@ def _table_to_classify(topic: Topic) -> bytes:
     return with_full_isr(topic.table, _copying_partitions(topic)) if topic.moving else topic.table
 
 
+def _table_to_count(topic: Topic) -> bytes:
+    """Return the table for the per-broker counts. Replicas that stopped for a deletion are not out of sync."""
+    return with_full_isr(topic.table, range(topic.partition_count)) if topic.is_deleting else topic.table
+
+
 def precompute_health(topics: Iterable[Topic]) -> None:
     """Compute and cache the health counts of many topics in bulk, skipping those that already have them."""
     pending: dict[tuple[int | None, bool], list[Topic]] = {}
@@ -265,7 +270,9 @@ class TopicChunk:
     @property
     def tables(self) -> tuple[Sequence[bytes], bool]:
         """Return all partition tables, and whether every partition is fully in sync and has its preferred leader."""
-        return list(map(_GET_TABLE, self.topics)), self.health is ALL_HEALTHY and not self.deleting
+        if self.deleting:
+            return list(map(_table_to_count, self.topics)), False
+        return list(map(_GET_TABLE, self.topics)), self.health is ALL_HEALTHY
 
     def with_topics(self, places: Iterable[tuple[int, Topic]]) -> TopicChunk:
         """Return a copy in which the topics at the given indexes are replaced by topics with the same names.

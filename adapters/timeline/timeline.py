@@ -6,13 +6,14 @@ import time
 from base64 import urlsafe_b64encode
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.cluster.model import Broker, Controller
 from ktui.adapters.cluster.source_topics import TopicDiff
-from ktui.adapters.cluster.topics import TopicMap, TopicSettings
+from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.timeline.broker_changes import BrokerChangeDetector
@@ -308,6 +309,8 @@ class TopicChangeDetector:
 
     source: SourceName | None = None
     _topics: TopicMap = field(default_factory=TopicMap)
+    _unlisted: tuple[Topic, ...] = ()
+    """The topics that were marked for deletion when polling took over. Brokers do not list such topics."""
 
     def update(
         self,
@@ -331,10 +334,16 @@ class TopicChangeDetector:
         if owner is not self.source and not may_take_over:
             return ()
         previous, self.source, self._topics = self._topics, owner, after
-        return list(_diff_topics(previous, after))
+        pairs = list(_diff_topics(chain(self._unlisted, previous), after))
+        if owner is not SourceName.POLL:
+            self._unlisted = ()
+            return pairs
+        self._unlisted = tuple(old for old, new, _ in pairs if new is None and old and old.is_deleting)
+        unlisted = {topic.name for topic in self._unlisted}
+        return [pair for pair in pairs if pair.before is None or pair.before.name not in unlisted]
 
 
-def _diff_topics(previous: TopicMap, topics: TopicMap) -> Iterator[TopicDiff]:
+def _diff_topics(previous: Iterable[Topic], topics: TopicMap) -> Iterator[TopicDiff]:
     """Yield an (old, new) pair for each topic that was added, replaced or removed between two topic maps."""
     remaining = {topic.name: topic for topic in previous}
     for topic in topics:

@@ -88,7 +88,7 @@ def single_replica_topics(chunk: TopicChunk) -> tuple[str, ...]:
         names = _single_replica_cache[chunk] = tuple(
             topic.name
             for topic in topics
-            if not single_replica_sets.isdisjoint(column(topic.table, Column.REPLICAS))
+            if not (topic.is_deleting or single_replica_sets.isdisjoint(column(topic.table, Column.REPLICAS)))
         )
     return names
 

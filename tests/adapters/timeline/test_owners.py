@@ -1,5 +1,9 @@
 from __future__ import annotations
 
+from dataclasses import replace
+
+import pytest
+
 from ktui.adapters.cluster.events import (
     ClusterEvent,
     ConfigsChanged,
@@ -9,6 +13,7 @@ from ktui.adapters.cluster.events import (
     SourceState,
 )
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.problems.notes import check_single_replica_topics
 from ktui.adapters.cluster.topics import TopicSettings
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster, topic, up, without
@@ -166,3 +171,28 @@ def test_partitions_whose_state_was_not_known_are_no_change() -> None:
     scripted.wait(3)
     assert scripted.lines() == ["topic-created c"]
     assert scripted.told[0].detail == "2 partitions, RF 3"
+
+
+@pytest.mark.parametrize(("removed", "events"), [([], []), (["b"], ["topic-deleted"])])
+def test_a_queued_deletion_is_no_event_when_zookeeper_restarts(removed: list[str], events: list[str]) -> None:
+    scripted = both()
+    scripted.tell(scripted.topics(replace(B, is_deleting=True), source=ZK))
+    scripted.tell(lost(scripted, "ZooKeeper does not answer"))
+    scripted.tell(scripted.topics(A, source=POLL, removed=["b"], is_complete=True))
+    scripted.tell(scripted.topics(source=ZK, removed=removed), lost(scripted, None))
+    scripted.wait(5)
+    assert [str(entry.kind) for entry in scripted.told if entry.topic] == events
+
+
+@pytest.mark.parametrize("is_queued_at_start", [True, False])
+def test_a_queued_deletion_has_no_replicas_out_of_sync_and_gets_no_advice(is_queued_at_start: bool) -> None:
+    doomed = topic("doomed", partition(0, 1), replace(partition(1, 2), replicas=(2,), isr=(2,)))
+    stopped = replace(without(doomed, 3), is_deleting=True)
+    scripted = ScriptedCluster(ZK, Mode.ZOOKEEPER)
+    scripted.load(A, stopped if is_queued_at_start else doomed)
+    scripted.tell(scripted.topics(stopped))
+    scripted.tell(scripted.topics(without(stopped, 1)))
+    snapshot = scripted.reducer.snapshot
+    counts = {broker: (share.in_sync, share.replicas) for broker, share in snapshot.shares.items()}
+    assert counts == {1: (4, 4), 2: (5, 5), 3: (4, 4)}
+    assert not list(check_single_replica_topics(snapshot))
