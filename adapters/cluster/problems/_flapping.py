@@ -26,6 +26,8 @@ STABLE_AFTER_S: Final = 300.0
 """The time without a drop that ends the problem."""
 MAX_DROP_S: Final = 60.0
 """The time after which a broker that has not returned counts as down, rather than as flapping."""
+_MIN_UP_S: Final = 3.0
+"""No session expires this soon. A broker that resumes lists itself as active until it learns that it is fenced."""
 _SYMPTOMS: Final = (
     ProblemKind.BROKER_MISSING,
     ProblemKind.BROKER_FENCED,
@@ -53,20 +55,26 @@ class FlappingBrokers:
         self.changes_at = inf
         """The time when the problems will next change without new data, in seconds since the epoch."""
         self._cluster_id: str | None = None
-        self._up: set[int] = set()
+        self._up_since: dict[int, float] = {}
         self._drops: dict[int, list[float]] = {}
         self._flapping: dict[int, _Flapping] = {}
 
     def follow(self, snapshot: ClusterSnapshot, now: float) -> None:
         """Note the brokers that have gone down since the last snapshot."""
         if snapshot.cluster_id != self._cluster_id:
-            self._cluster_id, self._up, self._drops, self._flapping = snapshot.cluster_id, set(), {}, {}
+            self._cluster_id, self._up_since, self._drops, self._flapping = snapshot.cluster_id, {}, {}, {}
         # While nothing responds, every broker looks missing, even if only this machine's network failed.
         brokers = () if snapshot.is_unanswered else snapshot.brokers
         for broker in brokers:
-            if broker.id in self._up and broker.state in DOWN_BROKER_KINDS:
+            if broker.state in DOWN_BROKER_KINDS and now - self._up_since.get(broker.id, now) >= _MIN_UP_S:
                 self._note_drop(broker.id, now)
-        self._up = {broker.id for broker in brokers if broker.state is BrokerState.UP}
+        self._up_since = {
+            broker.id: self._up_since.get(broker.id, now)
+            for broker in brokers
+            # No broker can rejoin while the metadata is frozen, whatever its own stale copy says.
+            if broker.state is BrokerState.UP
+            and (broker.id in self._up_since or not snapshot.is_metadata_frozen)
+        }
 
     def _note_drop(self, broker: int, now: float) -> None:
         recent = (at for at in self._drops.get(broker, ()) if 0 <= now - at < WINDOW_S)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
@@ -24,7 +26,8 @@ def after_cycles(count: int, *states: ClusterSnapshot, period_s: float = 90) -> 
     """Return a detector that has seen the states `count` times, the last time at `NOW`."""
     detector = ProblemDetector()
     for cycle in range(1 - count, 1):
-        for snapshot in (HEALTHY, *states):
+        detector.check(HEALTHY, now=NOW + cycle * period_s - 30)
+        for snapshot in states:
             detector.check(snapshot, now=NOW + cycle * period_s)
     return detector
 
@@ -81,3 +84,12 @@ def test_a_flapping_broker_has_the_impact_of_its_catch_up() -> None:
         4,
     )
     assert detector.check(HEALTHY, now=NOW + 20).by_key[problem.key].effect.partitions == 0
+
+
+@pytest.mark.parametrize(("has_no_controller", "stale_s"), [(False, 1), (True, 20)])
+def test_the_stale_metadata_of_a_resumed_broker_is_no_return(has_no_controller: bool, stale_s: float) -> None:
+    detector = after_cycles(3, DOWN)
+    detector.check(replace(HEALTHY, has_no_controller=has_no_controller), now=NOW + 10)
+    detector.check(FENCED, now=NOW + 10 + stale_s)
+
+    assert counted(detector.check(HEALTHY, now=NOW + 40)) == []
