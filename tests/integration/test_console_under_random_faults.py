@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import count
 from pathlib import Path
 from typing import Final
 
@@ -40,6 +41,8 @@ MIN_STEPS: Final = 10
 MAX_FAULTS: Final = 3
 CATCH_UP_S: Final = max(30.0, PATIENCE_S)
 """How long a screen may differ from the truth after Kafka has settled."""
+MIN_ATTEMPTS: Final = 2
+"""One read can use up the time, and still catch a half-drawn screen or a broker that has just resumed."""
 PAUSE_S: Final = 6.0
 """How long the console's process is suspended, which is longer than it takes to report a silent broker."""
 POLLED_WITHIN_S: Final = 2.0
@@ -359,7 +362,7 @@ class Drill:
     def compare_all(self) -> None:
         deadline, before = time.monotonic() + CATCH_UP_S, len(self.mismatches)
         order = self.chance.sample(list(SCREENS), len(SCREENS))
-        while True:
+        for attempt in count(1):
             with ThreadPoolExecutor(len(COMMANDS)) as pool:  # A hung broker makes each command wait.
                 commands = [pool.submit(self.compare, name, deadline, *COMMANDS[name]) for name in COMMANDS]
                 for name in order:
@@ -369,20 +372,20 @@ class Drill:
             differences = list(checks.agreement(self.truth, self.screens))
             if not differences or len(self.mismatches) > before:
                 return
-            if time.monotonic() > deadline:
+            if attempt >= MIN_ATTEMPTS and time.monotonic() > deadline:
                 self.record("; ".join(differences), "\n".join(self.screens.values()))
                 return
 
     def compare(self, name: str, deadline: float, *wanted: Check) -> None:
         """Read a screen until it passes the checks, and record the mismatches that outlast the deadline."""
         deadline = max(deadline, time.monotonic() + CATCH_UP_S / 3)
-        while True:
+        for attempt in count(1):
             screen = self.screens[name] = self.read(name) if name in COMMANDS else self.open(name)
             wait_until(self.has_written, PROCESS_PATIENCE_S, "every producer has tried to write")
             found = [mismatch for check in wanted for mismatch in check(self.truth, screen)]
             if not found:
                 return
-            if time.monotonic() > deadline:
+            if attempt >= MIN_ATTEMPTS and time.monotonic() > deadline:
                 self.record(f"{name}: {'; '.join(found)}", screen)
                 return
             if name in COMMANDS and name != "exporter":
