@@ -29,6 +29,7 @@ from ktui.adapters.cluster.problems.brokers import (
 )
 from ktui.adapters.cluster.problems.controllers import check_controllers
 from ktui.adapters.cluster.problems.internal_topics import check_internal_topics
+from ktui.adapters.cluster.problems.node_states import _is_zookeeper_suspected
 from ktui.adapters.cluster.problems.notes import (
     check_blocked_deletions,
     check_mixed_versions,
@@ -175,6 +176,8 @@ def _unchecked_parts(snapshot: ClusterSnapshot) -> Sequence[str]:
         gaps.append(MIN_ISR)
     if snapshot.controller is None and not snapshot.has_no_controller:
         gaps.append("controller")
+    if _is_zookeeper_suspected(snapshot):
+        gaps.append("ZooKeeper")
     if snapshot.is_partial:
         gaps.append("data that timed out")
     return tuple(dict.fromkeys(gaps))

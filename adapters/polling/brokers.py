@@ -20,7 +20,7 @@ from ktui.adapters.client.requests.describe_cluster import (
     describe_cluster,
 )
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
-from ktui.adapters.cluster.model import OTHER_CLUSTER, Broker, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import MIN_ISR, OTHER_CLUSTER, Broker, BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -136,8 +136,7 @@ class BrokersPoller(Poller):
         broker stays listed until its session expires, so probing continues. A broker that is still listed after
         that is alive, and only unreachable from this machine.
         """
-        is_kraft = self.state.mode is Mode.KRAFT
-        has_no_quorum = self.state.has_no_quorum if is_kraft else self._snapshot().is_metadata_frozen
+        has_no_quorum = self._may_be_frozen()
         if has_no_quorum:
             self._no_quorum_at = time.monotonic()
         elif time.monotonic() - self._no_quorum_at > FENCED_WITHIN_S:
@@ -153,6 +152,17 @@ class BrokersPoller(Poller):
             elif isinstance(error, ConnectError) and error.is_refused:
                 dead.setdefault(broker, time.time())
         return dead
+
+    def _may_be_frozen(self) -> bool:
+        """Return whether the cluster may be unable to notice a dead broker.
+
+        Without ZooKeeper's address, the only evidence that ZooKeeper is up is a broker that returns topic configs.
+        """
+        state = self.state
+        if state.mode is Mode.KRAFT:
+            return state.has_no_quorum
+        is_unverified = state.target.zookeeper is None and self.where in state.fault_locations(MIN_ISR)
+        return self._snapshot().is_metadata_frozen or (is_unverified and bool(state.silent or self._dead))
 
     def _replacement_cluster_id(self) -> str | None:
         """Return the id of the cluster that has taken over a bootstrap address, unless the user expects an id.

@@ -243,8 +243,14 @@ class SettingsPoller(Poller):
             self._due.update(dict.fromkeys(name for name in self._priority_topics() if name in self._known))
 
     def _priority_topics(self) -> Iterable[str]:
-        """Return the topics to refresh more often: the visible ones and a limited number of unhealthy ones."""
-        return chain(self.state.watched, islice(self._urgent, MAX_PRIORITY_TOPICS))
+        """Return the topics to refresh more often: the visible ones and a limited number of unhealthy ones.
+
+        Without ZooKeeper's address there is always one, because only reading it shows that ZooKeeper is up.
+        """
+        needs_evidence = self.state.mode is Mode.ZOOKEEPER and self.state.target.zookeeper is None
+        readable = (name for name in self._known if name not in self._refused)
+        probe = islice(readable, 1 if needs_evidence else 0)
+        return chain(self.state.watched, islice(self._urgent, MAX_PRIORITY_TOPICS), probe)
 
     def _next_topics(self) -> list[str]:
         """Return the due topics to fetch in this poll, with visible and unhealthy topics first.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import signal
@@ -127,3 +128,18 @@ def test_brokers_keep_serving(
         wait_until(
             lambda: run(state, *read_configs).returncode == 0, SERVER_PATIENCE_S, "configs can be read again"
         )
+
+
+def test_a_dead_controller_is_missing_without_zookeepers_address(sandbox: Sandbox, tmp_path: Path) -> None:
+    address, state = ("-b", sandbox.bootstrap_servers), {"XDG_STATE_HOME": str(tmp_path / "state")}
+    with Terminal(ktui(*address), env=state, columns=160) as console:
+        console.wait_for("● OK", SERVER_PATIENCE_S)
+        controller = json.loads(run(state, "status", "--json", *address).stdout)["controller"]["id"]
+        sandbox.inject_fault(FaultAction.KILL, "zookeeper-1")
+        sandbox.inject_fault(FaultAction.KILL, f"broker-{controller}")
+        console.wait_for(f"{TOPIC} is offline", SERVER_PATIENCE_S)
+        console.wait_for("check ZooKeeper", SERVER_PATIENCE_S)
+        assert "◆" not in console.screen()
+    status = json.loads(run(state, "status", "--json", *address).stdout)
+    assert (status["counts"]["offline"], status["controller"]) == (1, None)
+    assert "zookeeper" in status["not_looked_at"]

@@ -13,7 +13,6 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import (
     CLUSTER_MISMATCH,
     NO_BROKER,
-    NO_ZOOKEEPER,
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -25,6 +24,7 @@ from ktui.adapters.cluster.problems.node_states import (
     NodeCondition,
     _cut_off_since,
     _has_fetched_while_missing,
+    _is_zookeeper_suspected,
     broker_health,
     has_running_controller,
 )
@@ -192,13 +192,11 @@ def check_down_brokers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 def _mark_if_zookeeper_suspected(snapshot: ClusterSnapshot, problem: Problem) -> Problem:
     """Mark a missing broker as blocked if ZooKeeper may be down and ktui cannot query it directly."""
-    if problem.kind is not ProblemKind.BROKER_MISSING or SourceName.ZOOKEEPER in snapshot.sources:
+    if problem.kind is not ProblemKind.BROKER_MISSING or not _is_zookeeper_suspected(snapshot):
         return problem
-    suspected = FailureKind.ZOOKEEPER_SUSPECTED
-    is_confirmed = any((fault.what, fault.where) == NO_ZOOKEEPER for fault in snapshot.faults)
-    if is_confirmed or all(fault.kind is not suspected for fault in snapshot.faults):
-        return problem
-    return replace(problem, blocked_by=ProblemKind.ZOOKEEPER_UNREACHABLE, failure=suspected)
+    return replace(
+        problem, blocked_by=ProblemKind.ZOOKEEPER_UNREACHABLE, failure=FailureKind.ZOOKEEPER_SUSPECTED
+    )
 
 
 def mark_if_starting(snapshot: ClusterSnapshot, problem: Problem) -> Problem:

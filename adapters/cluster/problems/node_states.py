@@ -10,8 +10,10 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import Final, NamedTuple
 
+from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import (
     _CUT_OFF,
+    NO_ZOOKEEPER,
     Broker,
     BrokerState,
     ClusterSnapshot,
@@ -25,6 +27,7 @@ from ktui.adapters.cluster.problems._quorum_replicas import (
     replicas_of,
 )
 from ktui.adapters.cluster.problems.quorum_lag import MAX_VOTER_LAG_S, has_current_log
+from ktui.adapters.common.errors import FailureKind
 
 _FETCH_INTERVAL_S: Final = 1.0
 """The longest time between two metadata fetches of a healthy node."""
@@ -166,12 +169,27 @@ def observer_health(snapshot: ClusterSnapshot, observer: QuorumReplica) -> NodeH
 def without_down_controller(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     """Return the snapshot without a controller that is down. Without ZooKeeper, brokers keep naming the last one."""
     controller = snapshot.controller
-    if controller is None or controller.source == "quorum" or not snapshot.is_metadata_frozen:
+    if controller is None or controller.source == "quorum":
         return snapshot
-    broker = snapshot.broker(controller.id)
-    if broker is None or (broker.state is BrokerState.UP and broker.silent_since is None):
+    if (broker := snapshot.broker(controller.id)) is None:
+        return snapshot
+    if snapshot.is_metadata_frozen:
+        is_down = broker.state is not BrokerState.UP or broker.silent_since is not None
+    else:  # ZooKeeper may be down although ktui cannot tell.
+        is_down = broker.state is BrokerState.MISSING and not snapshot.is_unanswered
+    if not is_down:
         return snapshot
     return replace(snapshot, controller=None, controller_reason=f"no response from {broker.id}")
+
+
+def _is_zookeeper_suspected(snapshot: ClusterSnapshot) -> bool:
+    """Return whether requests that depend on ZooKeeper get no response, and ktui cannot query it directly."""
+    if SourceName.ZOOKEEPER in snapshot.sources:
+        return False
+    is_confirmed = any((fault.what, fault.where) == NO_ZOOKEEPER for fault in snapshot.faults)
+    return not is_confirmed and any(
+        fault.kind is FailureKind.ZOOKEEPER_SUSPECTED for fault in snapshot.faults
+    )
 
 
 def _reaches_any(probes: Sequence[ControllerProbe]) -> bool:

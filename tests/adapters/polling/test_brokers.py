@@ -7,7 +7,7 @@ import pytest
 
 from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
 from ktui.adapters.cluster.events import BrokersChanged, SourceState
-from ktui.adapters.cluster.model import NO_BROKER, Mode
+from ktui.adapters.cluster.model import MIN_ISR, NO_BROKER, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectError, ConnectStep, NoResponseError, WrongClusterError
 from ktui.adapters.polling import brokers as module
@@ -211,3 +211,32 @@ async def test_the_other_pollers_are_notified_once_when_the_link_returns(
     await poller.poll()
     await poller.poll()
     assert changes == [True]
+
+
+@pytest.mark.parametrize(
+    ("failed_at", "zookeeper", "up"),
+    [
+        ("cluster", None, [1, 3]),
+        (None, None, [1, 2, 3]),
+        ("topics", None, [1, 2, 3]),
+        ("cluster", "zk", [1, 2, 3]),
+    ],
+)
+async def test_a_refusing_broker_is_missing_while_zookeeper_cannot_be_verified(
+    monkeypatch: pytest.MonkeyPatch, failed_at: str | None, zookeeper: str | None, up: list[int]
+) -> None:
+    async def describe(_: NowhereLink) -> ClusterDescription:
+        return ClusterDescription("c", THREE, tells_fenced=False)
+
+    async def versions(link: NowhereLink) -> None:
+        if link.node == 2:
+            raise ConnectError("host2:9092", ConnectStep.CONNECT, "connection refused")
+
+    monkeypatch.setattr(module, "describe_cluster", describe)
+    monkeypatch.setattr(module, "api_versions", versions)
+    shared, _ = state(Mode.ZOOKEEPER, zookeeper=zookeeper)
+    shared.silent = {2: 1.0}
+    if failed_at is not None:
+        shared.set_fault(MIN_ISR, failed_at, "not read")
+    await BrokersPoller(shared, lambda were_known: None).poll()
+    assert shared.up == up

@@ -250,3 +250,24 @@ async def test_a_topic_that_ends_while_it_is_asked_for(
         await question.poll()
     assert broker.asked == [["a"]] * asked
     assert sum(isinstance(event, SettingsChanged) for event in events) == asked - 1
+
+
+@pytest.mark.parametrize(
+    ("mode", "zookeeper", "reread"),
+    [(Mode.ZOOKEEPER, None, [["a"]]), (Mode.ZOOKEEPER, "zk", []), (Mode.KRAFT, None, [])],
+)
+async def test_one_topic_is_reread_as_evidence_that_zookeeper_is_up(
+    broker: Broker,
+    monkeypatch: pytest.MonkeyPatch,
+    mode: Mode,
+    zookeeper: str | None,
+    reread: list[list[str]],
+) -> None:
+    poller = SettingsPoller(state(mode, zookeeper=zookeeper)[0])
+    poller.on_names(["a"], [], [])
+    await poller.poll()
+    poller.on_names(["b"], [], [])
+    await poller.poll()
+    monkeypatch.setattr(module, "PRIORITY_REFRESH_INTERVAL_S", -1)
+    await poller.poll()
+    assert broker.asked[2:] == reread

@@ -192,6 +192,7 @@ def test_a_suspected_zookeeper_is_checked_first(kind: FailureKind, steps: str, o
     newer = found.by_key["broker-missing:3"]
     assert text(next_step_line(newer, snapshot, str, 120, found.problems)).startswith(f"Next: {steps}")
     assert shell_step(newer) == own_step
+    assert ("ZooKeeper" in found.not_known) is (kind is FailureKind.ZOOKEEPER_SUSPECTED)
 
 
 def test_a_silent_broker_is_a_warning_on_every_screen_and_changes_no_exit_code() -> None:

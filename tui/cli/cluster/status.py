@@ -157,7 +157,7 @@ async def _run_status(
             else:
                 has_connectors = report.connectors is not None
                 unchecked = _unchecked_areas(
-                    report.snapshot, groups=groups_s is not None, connectors=has_connectors
+                    report.snapshot, target, groups=groups_s is not None, connectors=has_connectors
                 )
                 _print_report(report, code, unchecked, as_json=as_json, limit=limit)
             if watch_s is None or not has_reader():
@@ -165,9 +165,13 @@ async def _run_status(
             await asyncio.sleep(watch_s)
 
 
-def _unchecked_areas(snapshot: ClusterSnapshot, **checked: bool) -> Sequence[str]:
+def _unchecked_areas(snapshot: ClusterSnapshot, target: ConnectionConfig, **checked: bool) -> Sequence[str]:
     """Return the areas that were not checked, because they were not requested or the brokers do not report them."""
+    from ktui.adapters.cluster.model import Mode
+
     checked["disks"] = bool(snapshot.sizes.directories)
+    # Checking ZooKeeper through a broker would block one of the broker's threads during an outage.
+    checked["zookeeper"] = snapshot.mode is not Mode.ZOOKEEPER or target.zookeeper is not None
     return [area for area, is_checked in checked.items() if not is_checked]
 
 

@@ -18,7 +18,11 @@ from ktui.tui.problems.recovery import describe_recovery
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
 
-_AREA_LABELS: Final = {"groups": "groups (--groups)", "connectors": "connectors (--kafka-connect URL)"}
+_AREA_LABELS: Final = {
+    "groups": "groups (--groups)",
+    "connectors": "connectors (--kafka-connect URL)",
+    "zookeeper": "ZooKeeper (-z HOST:PORT)",
+}
 _TITLES: Final = ("", "PROBLEM", "DURATION", "IMPACT", "NEXT")
 
 

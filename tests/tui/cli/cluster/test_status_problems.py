@@ -14,14 +14,21 @@ from unittest.mock import AsyncMock
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DiskSizes, LogDirUsage, ReadFailure
+from ktui.adapters.cluster.model import (
+    BrokerState,
+    ClusterSnapshot,
+    DiskSizes,
+    LogDirUsage,
+    Mode,
+    ReadFailure,
+)
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
 from ktui.adapters.live import oneshot
 from ktui.adapters.live.oneshot import OpenCluster
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cli.cluster import status_groups
-from ktui.tui.cli.cluster.status import _run_status, status
+from ktui.tui.cli.cluster.status import _run_status, _unchecked_areas, status
 from ktui.tui.cli.cluster.status_groups import DEFAULT_OBSERVATION_S
 from ktui.tui.cli.cluster.status_problems import problem_list_lines
 from tests.tui.builders import NOW, kraft, partition, small, topic, without_broker_2
@@ -125,6 +132,17 @@ async def test_strict_exits_1_for_whatever_is_red(capsys: pytest.CaptureFixture[
     assert first == "1 problem"
     assert "Not checked: groups (--groups), connectors (--kafka-connect URL)" in rest
     assert any(line.startswith("Partitions  30 in 5 topics") for line in rest)
+
+
+@pytest.mark.parametrize(
+    ("mode", "zookeeper", "is_listed"),
+    [(Mode.ZOOKEEPER, None, True), (Mode.ZOOKEEPER, "zk:2181", False), (Mode.KRAFT, None, False)],
+)
+def test_zookeeper_is_not_checked_without_its_address(
+    mode: Mode, zookeeper: str | None, is_listed: bool
+) -> None:
+    unchecked = _unchecked_areas(ClusterSnapshot(mode=mode), ConnectionConfig(zookeeper=zookeeper))
+    assert ("zookeeper" in unchecked) is is_listed
 
 
 @pytest.mark.usefixtures("failed_disk")
