@@ -121,7 +121,9 @@ def _with_flapping(
         (CLUSTER_UNREACHABLE_KEY,),
     )
     for other in found:
-        is_own = other.kind in _SYMPTOMS and broker in (other.about.broker, other.about.controller)
+        # A voter with a new disk stays out of the quorum however stable its process becomes.
+        is_symptom = other.kind in _SYMPTOMS and other.next is not SuggestedAction.REPLACE_VOTER
+        is_own = is_symptom and broker in (other.about.broker, other.about.controller)
         is_down = is_own and other.kind in DOWN_BROKER_KINDS.values()
         if is_own and other.severity is not Severity.RED and (is_recent or not is_down):
             if other.effect.partitions > problem.effect.partitions:  # Collapsed lists show only the cause.

@@ -8,8 +8,8 @@ import pytest
 
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, ReadFailure
 from ktui.adapters.live.problem_detector import ProblemDetector
-from tests.support.broker_faults import cluster, counted, with_isr
-from tests.tui.builders import NOW
+from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, counted, replica, with_isr
+from tests.tui.builders import NOW, quorum
 
 HEALTHY = cluster(with_isr("orders"))
 DOWN = cluster(with_isr("orders", (1, 3)), states={2: BrokerState.MISSING})
@@ -93,3 +93,13 @@ def test_the_stale_metadata_of_a_resumed_broker_is_no_return(has_no_controller: 
     detector.check(FENCED, now=NOW + 10 + stale_s)
 
     assert counted(detector.check(HEALTHY, now=NOW + 40)) == []
+
+
+def test_flapping_does_not_hide_a_voter_with_a_new_disk() -> None:
+    voters = [replica(3, OLD_DISK, age_s=90), replica(101), replica(102)]
+    led = replace(quorum(), voters=tuple(voters), observers=(replica(1), replica(2), replica(3, NEW_DISK)))
+    detector = after_cycles(4, cluster(with_isr("orders", (1, 2)), states={3: BrokerState.MISSING}))
+
+    problems = detector.check(cluster(with_isr("orders"), quorum=led), now=NOW + 10)
+
+    assert {"amber broker-flapping:3", "amber controller-missing:3"} <= set(counted(problems))
