@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 from xdist.scheduler import LoadScopeScheduling
 
+from ktui.adapters.common import _running_work
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 from tests.support import patience
 from tests.support.parsed_styles import parse_styles_once
@@ -150,6 +151,13 @@ def own_home(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setenv("HOME", str(home))
     for name in (*OWN_FOLDERS, "XDG_CACHE_HOME"):
         monkeypatch.setenv(name, str(home / name.lower()))
+
+
+@pytest.fixture(autouse=True)
+def no_earlier_work() -> None:
+    """Keep a test from reporting the work that an earlier test left running or interrupted."""
+    _running_work._RUNNING.clear()
+    _running_work.take_interruptions()
 
 
 @pytest.fixture(autouse=True)

@@ -27,6 +27,7 @@ from ktui.adapters.backups.file_format import (
     to_stored,
 )
 from ktui.adapters.client.batches.compiled_reader import RawRecord
+from ktui.adapters.common._partial_files import PartialFile
 from ktui.adapters.common.atomic_file import rename_to_new
 from ktui.adapters.common.errors import NotSupportedError
 from ktui.adapters.common.formats import format_limit
@@ -52,6 +53,7 @@ class BackupWriter:
         self._reserved_bytes = reserved_bytes
         descriptor, name = tempfile.mkstemp(".partial", f"{path.name[:_MAX_NAME_LENGTH]}.", path.parent)
         self._temporary = Path(name)
+        self._partial = PartialFile(self._temporary)
         self._file = os.fdopen(descriptor, "wb")
 
     def write(self, partition: int, records: Sequence[RawRecord]) -> None:
@@ -93,8 +95,7 @@ class BackupWriter:
 
     def close(self) -> None:
         """Delete the file unless it was finished."""
-        with suppress(OSError):
-            self._temporary.unlink()
+        self._partial.remove()
         with suppress(OSError):
             self._file.close()
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -27,6 +27,7 @@ from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
+from ktui.adapters.common._running_work import RunningWork, track
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError
 from ktui.adapters.common.formats import counted
@@ -39,6 +40,11 @@ async def back_up_by_name(
     topic = await require_topic(admin, name, topic_id)
     size = unknown_to_none(await best_effort(admin.bytes_on_disk(topic)))
     return await back_up_topic(admin.client, topic, options, topic_bytes=size, progress=progress)
+
+
+def _track_backup(name: str, path: Path) -> AbstractContextManager[RunningWork]:
+    """List a backup as running work. The backup before a deletion is part of that change instead."""
+    return track(f"Back up topic: {name}", lambda: f"Interrupted: no backup of {name} was written to {path}.")
 
 
 def plan_backup(

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.change import YES, Change, ChangeSubject, Confirmation, ConfirmKind
@@ -14,6 +15,7 @@ from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operation import ReportProgress
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, OutcomeState
 from ktui.adapters.changes.registry import operation_for
+from ktui.adapters.common._running_work import track
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError
 from ktui.frozen import frozen
 
@@ -114,7 +116,10 @@ class ChangeBatch(Change):
         notes: list[str] = []
         for done, plan in enumerate(batch.plans):
             try:
-                outcome = await executor.apply(plan, typed=plan.confirmation.expected, report=report)
+                with track(
+                    f"Batch of {len(batch.plans)} changes", partial(_interruption_message, batch, done)
+                ):
+                    outcome = await executor.apply(plan, typed=plan.confirmation.expected, report=report)
             except AdapterError as error:
                 return _stopped(batch, done, (str(error),))
             if not outcome.is_done:
@@ -149,6 +154,12 @@ def _list_names(names: Sequence[str]) -> str:
     if len(names) <= _MAX_LISTED_NAMES:
         return ", ".join(names)
     return f"the {len(names)} changes from {names[0]} to {names[-1]}"
+
+
+def _interruption_message(batch: BatchPlan, done: int) -> str:
+    """Return which changes an interrupted batch has made, and which it has not attempted."""
+    outcome = _stopped(batch, done, ())
+    return " ".join(("Interrupted.", outcome.sentence, *outcome.notes))
 
 
 def _stopped(batch: BatchPlan, done: int, reasons: Sequence[str]) -> ChangeOutcome:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import copy
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import field, replace
 from pathlib import Path
 from typing import Any, Final
@@ -41,6 +41,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common._running_work import RunningWork, track
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -120,6 +121,7 @@ class ChangeExecutor:
         self.state_folder = self._paths.audit.parent
         self._audit = AuditLog(self._paths.audit)
         self._wait_policy = patience or WaitPolicy()
+        self._is_interruptible = True
 
     async def defaults(self) -> TopicDefaults:
         """Read the brokers' defaults for new topics."""
@@ -240,7 +242,8 @@ class ChangeExecutor:
         if self.is_dry_run:
             raise GuardError(GuardName.DRY_RUN, "Nothing was changed, because this is a dry run.")
         try:
-            return await self._apply(plan, typed, report)
+            with self._tracked(plan, report or _ignore_progress) as stages:
+                return await self._apply(plan, typed, stages)
         except (GuardError, RequestError, UnknownOutcomeError, ConfigError):
             raise
         except AdapterError as error:
@@ -255,17 +258,36 @@ class ChangeExecutor:
         """
         unlocked = copy.copy(self)
         unlocked._guard = replace(self._guard, lock=WriteLock(is_locked=False))
+        unlocked._is_interruptible = False  # Leaving is one of the reasons to end a temporary change.
         plan = await unlocked.plan(change)
         return await unlocked.apply(
             replace(plan, cluster_id=applied.cluster_id), typed=plan.confirmation.expected
         )
 
-    async def _apply(
-        self, plan: ChangePlan, typed: str | None, report: ReportProgress | None
-    ) -> ChangeOutcome:
+    @contextlib.contextmanager
+    def _tracked(self, plan: ChangePlan, report: ReportProgress) -> Iterator[_StageTracker]:
+        """List the change as running work during the block, and yield the receiver of its progress."""
+        operation, stages = OPERATIONS_BY_NAME[plan.operation], _StageTracker(report)
+        if not self._is_interruptible:
+            yield stages
+            return
+
+        def message() -> str:
+            return with_connection_args(
+                operation.interruption_message(plan.change, stages.stage), self._target
+            )
+
+        title = f"{plan.operation.replace('-', ' ').capitalize()}: {plan.subject.text}"
+        with track(title, message) as stages.work:
+            try:
+                yield stages
+            except asyncio.CancelledError:
+                report(ChangeProgress(ChangeStage.INTERRUPTED, message()))
+                raise
+
+    async def _apply(self, plan: ChangePlan, typed: str | None, stages: _StageTracker) -> ChangeOutcome:
         """Check the guards, save topic definitions, log the intent and send the change."""
-        notify = report or _ignore_progress
-        notify(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
+        stages.hear(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
         intent = self._planned_intent(plan)
         saved_to: tuple[Path, ...] = ()
         try:
@@ -281,7 +303,7 @@ class ChangeExecutor:
             raise
         try:
             async with self._around_send(plan):
-                outcome, audit_note = await self._send_and_audit(plan, intent, notify)
+                outcome, audit_note = await self._send_and_audit(plan, intent, stages)
         except UnknownOutcomeError:
             raise
         except AdapterError:
@@ -338,14 +360,14 @@ class ChangeExecutor:
         return tuple(saved)
 
     async def _send_and_audit(
-        self, plan: ChangePlan, intent: AuditIntent, report: ReportProgress
+        self, plan: ChangePlan, intent: AuditIntent, stages: _StageTracker
     ) -> tuple[ChangeOutcome, str | None]:
         """Apply the change and log its result, even on failure or cancellation.
 
         Returns the outcome, and a warning if the result could not be logged.
         """
-        operation, listener = OPERATIONS_BY_NAME[plan.operation], _StageTracker(report)
-        context = ApplyContext(self.admin, self._wait_policy, self._target.timeout_s, listener.hear)
+        operation = OPERATIONS_BY_NAME[plan.operation]
+        context = ApplyContext(self.admin, self._wait_policy, self._target.timeout_s, stages.hear)
         result, detail = "unknown", "ktui exited before the outcome was known"
         audit_note: str | None = None
         try:
@@ -361,9 +383,8 @@ class ChangeExecutor:
             result, detail = "not sent", str(error)
             raise
         except asyncio.CancelledError:
-            result = "not sent" if listener.stage is ChangeStage.CHECKING else result
-            detail = operation.interruption_message(plan.change, listener.stage)
-            report(ChangeProgress(ChangeStage.INTERRUPTED, with_connection_args(detail, self._target)))
+            result = "not sent" if stages.stage is ChangeStage.CHECKING else result
+            detail = operation.interruption_message(plan.change, stages.stage)
             raise
         finally:
             audit_note = self._audit.write_result(intent, result, detail)
@@ -390,11 +411,14 @@ class _StageTracker:
     def __init__(self, report: ReportProgress) -> None:
         self._report = report
         self.stage = ChangeStage.CHECKING
+        self.work: RunningWork | None = None
 
     def hear(self, progress: ChangeProgress) -> None:
         """Record the stage and forward the progress report."""
         if self.stage is not ChangeStage.LOST:
             self.stage = progress.stage
+        if self.work is not None:
+            self.work.progress = progress.sentence
         self._report(progress)
 
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from datetime import tzinfo
 from typing import Any, ClassVar, Final
@@ -18,6 +19,7 @@ from textual.timer import Timer
 from textual.worker import Worker, WorkerState
 
 from ktui.adapters.cluster.model import is_same_except_quorum
+from ktui.adapters.common._running_work import interrupt_running_work, running_work, take_interruptions
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, COMMANDS
@@ -47,7 +49,6 @@ from ktui.tui.themes.saved_theme import save_theme
 from ktui.tui.themes.themed_app import ThemedApp
 from ktui.tui.tty import terminal, unexpected_errors
 from ktui.tui.views import keys
-from ktui.tui.views.balance.running import RUNNING
 from ktui.tui.views.messages import (
     Navigate,
     NewsArrived,
@@ -103,6 +104,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     TITLE = "ktui"
     BINDINGS: ClassVar[list[BindingType]] = bindings()
     _unhandled_key: str | None = None
+    _is_leaving = False
     COMMANDS = {_load_command_provider, _load_topic_provider}  # noqa: RUF012
     HORIZONTAL_BREAKPOINTS = [(0, "-too-narrow"), (MIN_SIZE.width, "-wide-enough")]  # noqa: RUF012 - declared so
     VERTICAL_BREAKPOINTS = [(0, "-too-low"), (MIN_SIZE.height, "-high-enough")]  # noqa: RUF012
@@ -300,6 +302,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """Run the once-per-second update: apply any pending state and refresh time-dependent text."""
         if not self._is_waiting:
             self._apply_pending_state()
+        if not self._is_leaving:  # Otherwise the next screen or the exit reports them.
+            self._show_interruptions(take_interruptions())
         has_lock_changed = self.state.settings.may_change is not self._may_change
         if has_lock_changed:
             self.show_keys()
@@ -426,16 +430,37 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self.dispatch.explain_inactive_key("open")
 
     async def action_quit(self) -> None:
-        """Exit at the user's request, after a confirmation if that would interrupt a batched reassignment."""
-        # A replay that was opened from a live console has another feed, but quitting ends that console too.
-        if self.state.feed not in RUNNING and not (self.state.settings.leads_back and RUNNING):
-            self.leave(0)
+        """Exit at the user's request, after a confirmation if that would interrupt running work."""
+        self._confirm_leaving(lambda: self.leave(0), is_switch=False)
+
+    def _switch_cluster(self) -> None:
+        """Leave for another cluster, after a confirmation if that would interrupt running work."""
+        if self.state.settings.leads_back or not running_work():  # A replay only returns to its live console.
+            self.leave_for_another()
+        else:
+            self._confirm_leaving(lambda: self.run_worker(self._interrupt_and_switch()), is_switch=True)
+
+    async def _interrupt_and_switch(self) -> None:
+        """Stop the running work, which nobody could follow from another cluster, and leave."""
+        self._is_leaving = True
+        await asyncio.to_thread(interrupt_running_work)
+        self.leave_for_another()
+
+    def _confirm_leaving(self, leave: Callable[[], object], *, is_switch: bool) -> None:
+        """Call `leave` at once if no work is running, or else once the user has confirmed."""
+        if not running_work():
+            leave()
             return
-        from ktui.tui.views.balance.quitting import QuitDialog
+        from ktui.tui.dialogs._quitting import QuitDialog
+
+        def on_answer(is_confirmed: bool | None) -> None:
+            if is_confirmed:
+                leave()
 
         if not isinstance(self.screen, QuitDialog):
-            dialog = QuitDialog(is_replay=self.state.player is not None)
-            self.push_screen(dialog, lambda is_confirmed: self.leave(0) if is_confirmed else None)
+            self.push_screen(
+                QuitDialog(is_replay=self.state.player is not None, is_switch=is_switch), on_answer
+            )
 
     def action_interrupt(self) -> None:
         """Exit with the exit code for an interrupt."""
@@ -444,12 +469,14 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     def leave(self, code: int) -> None:
         """Exit with the given code, and force the process to end if shutdown hangs."""
         if not self.is_headless:
+            # Interrupted work turns the code 0 into an error when the process ends.
             terminal.schedule_forced_exit(code)
+        self._is_leaving = True
         self.exit(return_code=code)
 
     def leave_for_another(self) -> None:
         """Exit and signal the caller to switch to another cluster."""
-        self.wants_another_cluster = True
+        self.wants_another_cluster = self._is_leaving = True
         self.exit()
 
     def switch_theme(self, theme: str) -> None:

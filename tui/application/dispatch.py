@@ -30,7 +30,6 @@ from ktui.tui.application.replay_handlers import replay_handlers, request_replay
 from ktui.tui.console.state import PACE_STEP, ConsoleState
 from ktui.tui.text.formats import size_with_unit
 from ktui.tui.themes.palettes import OWN_THEMES
-from ktui.tui.views.balance.running import RUNNING
 from ktui.widgets.bars.command_bar import CommandBar
 
 
@@ -76,7 +75,11 @@ class CommandHost(Protocol):
         """Exit the application with the given code."""
 
     async def action_quit(self) -> None:
-        """Exit at the user's request, after a confirmation if that would interrupt a batched reassignment."""
+        """Exit at the user's request, after a confirmation if that would interrupt running work."""
+
+    def _switch_cluster(self) -> None:
+        """Leave for another cluster, after a confirmation if that would interrupt running work."""
+        self.leave_for_another()
 
     def leave_for_another(self) -> None:
         """Exit and signal the caller to switch to another cluster."""
@@ -111,7 +114,7 @@ class CommandDispatcher:
             "filter": host.open_filter,
             "command": lambda: self._open_command_bar(""),
             "help": host.show_help,
-            "clusters": self._switch_cluster,
+            "clusters": host._switch_cluster,
             "suspend": host.action_suspend_process,
             "pause": self._toggle_pause,
             "utc": self._toggle_utc,
@@ -329,16 +332,6 @@ class CommandDispatcher:
             self._host.leave_for_another()
         else:
             await self._host.action_quit()
-
-    def _switch_cluster(self) -> None:
-        """Leave for another cluster, unless this console is running moves: switching can close its connection."""
-        if self._host.state.feed in RUNNING:
-            self._host.refuse(
-                "Cannot switch clusters while this console is moving partitions in batches. Wait for the moves "
-                "to finish, stop them with :cancel-balance, or start ktui in another terminal."
-            )
-        else:
-            self._host.leave_for_another()
 
     async def _open_recording(self, time_text: str = "") -> None:
         """Load the cluster's recording at the given time, and exit so that the replay starts."""

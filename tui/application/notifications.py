@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, Final
 
 from textual.app import App
 from textual.notifications import Notification
 
+from ktui.adapters.common._running_work import Interruption
 from ktui.aliases import method_aliases
 from ktui.tui.text.sanitise import safe
 
 TRANSIENT_TIMEOUT_S: Final = 5.0
 PERSISTENT_TIMEOUT_S: Final = 3600.0
+_INTERRUPTION_TIMEOUT_S: Final = 60.0
 MIN_DISPLAY_S: Final = 1.5
 """The minimum time that a notification stays visible, whichever key is pressed."""
 REFUSED: Final = "✕ Not done"
@@ -73,6 +75,17 @@ class NotifyingApp(App[Any]):
             timeout_s = PERSISTENT_TIMEOUT_S if hasattr(self, "_unnotify") else 2 * TRANSIENT_TIMEOUT_S
             title = UNFINISHED if was_made else REFUSED
             self.notify(text, title=title, severity="error", timeout=timeout_s, markup=False)
+
+    def _show_interruptions(self, interruptions: Iterable[Interruption]) -> None:
+        """Show a warning for each change, backup or export that was cut short."""
+        for title, _, message in interruptions:
+            self.notify(
+                safe(message),
+                title=safe(title),
+                severity="warning",
+                timeout=_INTERRUPTION_TIMEOUT_S,
+                markup=False,
+            )
 
     def dismiss_refusals(self, *, younger_too: bool = False) -> None:
         """Dismiss the refusals and non-error notifications that have been visible long enough to be read.

@@ -19,7 +19,7 @@ MODULES: Final = (
         for view in (screen.view, screen.choice)
         if view
     ),
-    "ktui.tui.views.balance.quitting",
+    "ktui.tui.dialogs._quitting",
     "ktui.tui.views.help.view",
     "ktui.tui.views.tail.export_matches",
     "ktui.tui.views.topics.choice",

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common._running_work import take_interruptions
 from ktui.adapters.common.errors import ConfigError
 from ktui.aliases import method_aliases
 from ktui.tui.cli.exits import report_internal_error
@@ -97,7 +98,8 @@ class ClusterSwitcher:
         self._previous = self._open or self._lend_to_console(self._known_clusters(config), feed, address)
         self._previous.take_back()
         self._open = None
-        return self._choose_from_list(config, current, message)
+        interrupted = (interruption.message for interruption in take_interruptions())
+        return self._choose_from_list(config, current, " ".join((*interrupted, message)).strip())
 
     def stoppable_for(self, feed: Feed) -> terminal.Stoppable:
         """Return the object to stop when the console exits the program: all known clusters, or only this feed."""

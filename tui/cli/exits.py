@@ -11,6 +11,8 @@ from collections.abc import Awaitable, Callable, Coroutine
 from enum import IntEnum
 from typing import Any, Final, NoReturn
 
+from ktui.adapters.common._partial_files import remove_partial_files
+from ktui.adapters.common._running_work import take_interruptions
 from ktui.adapters.common.errors import (
     AdapterError,
     GuardError,
@@ -81,7 +83,15 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
         code = exit_code_for(error)
     except Exception as error:  # noqa: BLE001 - it is reported
         code = report_internal_error(error)
+    remove_partial_files()
+    _print_interruptions()
     exit_process(code)
+
+
+def _print_interruptions() -> None:
+    """Print what each interrupted change or backup has left behind."""
+    for interruption in take_interruptions():
+        print_error(safe(interruption.message))
 
 
 def _with_suggestion(error: AdapterError) -> str:

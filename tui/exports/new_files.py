@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
+from typing import TextIO
 
+from ktui.adapters.common._partial_files import PartialFile
+from ktui.adapters.common._running_work import RunningWork, track
 from ktui.tui.text.sanitise import safe
 
 
@@ -15,6 +19,26 @@ def open_private(path: str, flags: int) -> int:
     Pass this function to `open` as its `opener`.
     """
     return os.open(path, flags, 0o600)
+
+
+def _track_export(path: Path) -> AbstractContextManager[RunningWork]:
+    """List an export as running work."""
+    return track(f"Export: {path.name}", lambda: f"Interrupted: {path.name} was not written.")
+
+
+@contextmanager
+def _new_export(path: Path) -> Iterator[TextIO]:
+    """Create an export's file, which is removed unless the block completes. Raises OSError, also if it exists."""
+    with _track_export(path):
+        # Not in a thread: that could create the file after a cancelled export has cleaned up.
+        file = open(path, "x", encoding="utf-8", errors="backslashreplace", newline="", opener=open_private)  # noqa: SIM115
+        partial = PartialFile(path)
+        try:
+            with file:
+                yield file
+            partial.keep()
+        finally:
+            partial.remove()
 
 
 def write_new_files(stem: str, contents: Mapping[str, Iterable[str]], what: str = "") -> str:
@@ -27,7 +51,7 @@ def write_new_files(stem: str, contents: Mapping[str, Iterable[str]], what: str 
     for extension, parts in contents.items():
         path = Path(f"{stem}.{extension}")
         try:
-            with open(path, "x", encoding="utf-8", opener=open_private) as file:
+            with _new_export(path) as file:
                 file.writelines(parts)
         except OSError as error:
             return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."

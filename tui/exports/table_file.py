@@ -6,7 +6,6 @@ import asyncio
 import json
 import re
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from contextlib import suppress
 from math import isfinite
 from pathlib import Path
 from time import perf_counter
@@ -17,7 +16,7 @@ from ktui.lower_bound import LowerBound
 from ktui.tui.cells.values import Timestamp, cell_value
 from ktui.tui.exports.csv_table import csv_lines
 from ktui.tui.exports.event_json import format_timestamp
-from ktui.tui.exports.new_files import open_private
+from ktui.tui.exports.new_files import _new_export
 from ktui.tui.lists.slices import BUDGET_S
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
@@ -73,12 +72,9 @@ async def export_table(
 
     `pause` is awaited between time slices. An existing file is never overwritten, and a partial one is removed.
     """
-    is_partial = False
     try:
-        with await asyncio.to_thread(
-            open, path, "x", encoding="utf-8", errors="backslashreplace", newline="", opener=open_private
-        ) as file:
-            is_partial, pending = True, list[str]()
+        with _new_export(path) as file:
+            pending = list[str]()
             deadline = perf_counter() + BUDGET_S
             for line in table_lines(rows, columns, path.suffix.removeprefix(".")):
                 pending.append(f"{line}\n")
@@ -89,11 +85,6 @@ async def export_table(
                     await pause()
                     deadline = perf_counter() + BUDGET_S
             await asyncio.to_thread(file.write, "".join(pending))
-        is_partial = False
     except OSError as error:
         return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."
-    finally:
-        if is_partial:
-            with suppress(OSError):
-                path.unlink()  # noqa: ASYNC240 - a cancelled task cannot wait for a thread
     return f"Written to {safe(str(Path.cwd()))}: {counted(rows.count, 'row')} in {path.name}"

@@ -12,6 +12,8 @@ import threading
 from collections.abc import Mapping, MutableMapping
 from typing import Any, Final, NoReturn, Protocol
 
+from ktui.adapters.common._partial_files import remove_partial_files
+from ktui.adapters.common._running_work import interrupt_running_work, take_interruptions
 from ktui.adapters.common.exit_hooks import run_exit_hooks
 from ktui.adapters.common.gc_tuning import collect_with_short_pauses
 
@@ -46,6 +48,7 @@ _RESTORE: Final = b"\x1b[?1000l\x1b[?1003l\x1b[?1015l\x1b[?1006l\x1b[?2004l\x1b[
 """The escape codes that turn off mouse, paste and focus reporting, leave the alternate screen and show the cursor."""
 _saved_mode: list[Any] | None = None
 _PARENT: Final = os.getppid()
+_EXITING: Final = threading.RLock()
 
 
 class Stoppable(Protocol):
@@ -180,8 +183,8 @@ def leave(code: int, feed: Stoppable | None = None) -> NoReturn:
     """Stop the feed, flush output and end the process within about a second, even if other threads hang.
 
     The screen has been restored by then, and a stuck DNS lookup or a stopped broker must not keep the process
-    alive. Only the exit hooks take longer: they await an outstanding response from a ZooKeeper-mode broker, and
-    restore temporary log levels.
+    alive. Only interrupted work and the exit hooks take longer. The hooks await an outstanding response from a
+    ZooKeeper-mode broker, and restore temporary log levels.
     """
     if feed is not None:
         stopping = threading.Thread(
@@ -200,11 +203,27 @@ def leave(code: int, feed: Stoppable | None = None) -> NoReturn:
 
 
 def _exit(code: int) -> NoReturn:
-    """Run the exit hooks and end the process with `os._exit`."""
-    try:
-        run_exit_hooks()
-    finally:
-        os._exit(code)
+    """Run the exit hooks, stop and report any running work, and end the process with `os._exit`."""
+    with _EXITING:  # The timer of `schedule_forced_exit` must not end the process in the middle of this.
+        try:
+            run_exit_hooks()
+            interrupt_running_work()
+            remove_partial_files()
+            if _report_interruptions():
+                code = code or INTERRUPTED_CODE
+        finally:
+            os._exit(code)
+
+
+def _report_interruptions() -> bool:
+    """Print the work that was cut short, and return whether there was any."""
+    if not (interruptions := take_interruptions()):
+        return False
+    from ktui.tui.text.sanitise import safe
+
+    for title, progress, message in interruptions:
+        write_line(f"ktui: {safe(f'{title}. {progress}'.strip())}\nktui: {safe(message)}")
+    return True
 
 
 def _is_terminal(descriptor: int) -> bool:

@@ -327,10 +327,12 @@ class TableScreen(View):
 
     async def _export_table(self, path: Path) -> None:
         """Write the table in time slices, and report the result in a notification."""
+        from ktui.tui.exports.new_files import _track_export
         from ktui.tui.exports.table_file import export_table
 
         priority, columns = InputPriority(self), self.active_table.columns
-        rows = await priority.run(self.exported_rows())
+        with _track_export(path):
+            rows = await priority.run(self.exported_rows())
         if rows.count >= _MIN_ROWS_FOR_PROGRESS:
             self.post_message(Say(f"Exporting {counted(rows.count, 'row')} to {path.name}…"))
         self.post_message(Say(await export_table(rows, columns, path, priority.pause)))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, nullcontext
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -16,23 +16,13 @@ from ktui.adapters.changes.operations import balance
 from ktui.adapters.changes.operations.balance import BalanceDisks
 from ktui.adapters.changes.reassignments.batched.journal_file import open_journal
 from ktui.adapters.cluster.model import ClusterSnapshot, LogDirUsage
-from ktui.adapters.common import exit_hooks
-from ktui.tui.tty import terminal
-from ktui.tui.views.balance.running import RUNNING, RunningBalance
+from ktui.adapters.common._running_work import take_interruptions, track
+from ktui.tui.views.balance.running import RUNNING
 from tests.adapters.changes.uneven_cluster import UnevenCluster
 from tests.adapters.recordings.derived.recorded_cluster import incident
 from tests.tui.harness import Console, console
-from tests.tui.scripted_feed import ScriptedFeed, SilentPool
+from tests.tui.scripted_feed import SilentPool
 from tests.tui.views.test_replay import replay
-
-
-@pytest.fixture(autouse=True)
-def exit_messages(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """Keep the exit hooks of each test apart, and collect what they print."""
-    printed: list[str] = []
-    monkeypatch.setattr(exit_hooks, "_HOOKS", [])
-    monkeypatch.setattr(terminal, "write_line", printed.append)
-    return printed
 
 
 @asynccontextmanager
@@ -61,7 +51,7 @@ async def confirm(ui: Console) -> None:
     await ui.press("enter")
 
 
-async def test_a_balance_is_drawn_and_runs_behind_the_reassignments_screen(exit_messages: list[str]) -> None:
+async def test_a_balance_is_drawn_and_runs_behind_the_reassignments_screen() -> None:
     cluster = UnevenCluster()
     cluster.stall()
     async with on_brokers(cluster) as ui:
@@ -80,20 +70,16 @@ async def test_a_balance_is_drawn_and_runs_behind_the_reassignments_screen(exit_
         await see(ui, "Reassigned 3 partitions.")
         await ui.pass_time(1)
         await ui.until(lambda: "Balancing disks" not in ui.text and "unfinished" not in ui.text)
-    exit_hooks.run_exit_hooks()
-    assert (cluster.replica_counts(), cluster.throttles, exit_messages) == ([3, 3, 3, 3], {}, [])
+    assert (cluster.replica_counts(), cluster.throttles, take_interruptions()) == ([3, 3, 3, 3], {}, ())
 
 
-async def test_quitting_prints_how_to_continue_and_cancelling_ends_the_run(exit_messages: list[str]) -> None:
+async def test_cancelling_ends_the_run() -> None:
     cluster = UnevenCluster()
     cluster.stall()
     async with on_brokers(cluster) as ui:
         await open_plan(ui, "Moves 3 partitions")
         await confirm(ui)
         await ui.until(lambda: bool(cluster.copying) and not ui.app.has_dialog)
-        exit_hooks.run_exit_hooks()
-        exit_hooks.run_exit_hooks()
-        assert ["ktui partition balance --resume" in message for message in exit_messages] == [True]
         await ui.command("cancel-balance")
         await see(ui, "Cancels 3 moves in progress")
         await confirm(ui)
@@ -112,7 +98,7 @@ async def test_quitting_during_a_balance_needs_confirmation(monkeypatch: pytest.
         await ui.until(lambda: bool(cluster.copying) and ui.app.page_stack.here.screen == "moves")
         await ui.press("q", "q")
         await see(ui, "throttle stays set")
-        assert "ktui partition balance --resume" in ui.text
+        assert "--resume" in ui.text
         await ui.press("escape")
         assert (exits, ui.app.has_dialog) == ([], False)
         await ui.command("quit")
@@ -130,20 +116,19 @@ async def test_quitting_from_a_replay_asks_if_the_live_console_is_running_a_bala
     is_running: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     incident(tmp_path / "r")
-    live_feed, exits = ScriptedFeed(), list[int]()
-    if is_running:
-        monkeypatch.setitem(RUNNING, live_feed, RunningBalance("Balancing disks"))
+    exits = list[int]()
     async with replay(tmp_path / "r", leads_back=True) as ui:
         monkeypatch.setattr(ui.app, "leave", exits.append)
-        await ui.command("quit")
-        if is_running:
-            await see(ui, "return to the live console")
-            assert exits == []
-            await confirm(ui)
+        with track("Balance disks", lambda: "Interrupted.") if is_running else nullcontext():
+            await ui.command("quit")
+            if is_running:
+                await see(ui, "return to the live console")
+                assert exits == []
+                await confirm(ui)
         await ui.until(lambda: exits == [0])
 
 
-async def test_a_running_balance_keeps_the_console_on_its_cluster() -> None:
+async def test_a_running_balance_continues_if_the_switch_is_not_confirmed() -> None:
     cluster = UnevenCluster()
     cluster.stall()
     async with on_brokers(cluster, can_switch=True) as ui:
@@ -151,7 +136,8 @@ async def test_a_running_balance_keeps_the_console_on_its_cluster() -> None:
         await confirm(ui)
         await ui.until(lambda: bool(cluster.copying) and not ui.app.has_dialog)
         await ui.command("clusters")
-        await see(ui, "Cannot switch clusters")
+        await see(ui, "Type yes to switch clusters")
+        await ui.press("escape")
         assert not ui.app.wants_another_cluster
         cluster.unstall()
         await see(ui, "Reassigned 3 partitions.")

@@ -34,9 +34,7 @@ async def apply_with_progress(executor: ChangeExecutor, plan: ChangePlan, typed:
             show(latest)
             return
         show("")
-        if progress.stage is ChangeStage.INTERRUPTED:
-            print_error(safe(latest))
-        print_error(safe(progress.sentence))
+        print_error(safe(latest if progress.stage is ChangeStage.INTERRUPTED else progress.sentence))
 
     with terminal_progress() as show:
         return await executor.apply(plan, typed=typed, report=report)

@@ -22,7 +22,6 @@ from ktui.tui.text.sanitise import safe
 
 _DRY_RUN_NOTE = "note: nothing was changed, because this is a dry run."
 _SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
-_ALWAYS_REPORTED = frozenset({ChangeStage.LOST, ChangeStage.INTERRUPTED})
 
 
 async def change_cluster(
@@ -181,7 +180,7 @@ async def prompt_line(prompt: str) -> str | None:
 class _ProgressPrinter:
     """A printer of change progress on standard error.
 
-    It always reports lost responses and interruptions. It reports reassignment progress only on request.
+    It always reports lost responses. It reports reassignment progress only on request.
     """
 
     def __init__(self, reports_reassignments: bool) -> None:
@@ -190,7 +189,7 @@ class _ProgressPrinter:
 
     def report(self, progress: ChangeProgress) -> None:
         """Print the progress message, unless its stage is not reported or it repeats the previous message."""
-        should_print = progress.stage in _ALWAYS_REPORTED or (
+        should_print = progress.stage is ChangeStage.LOST or (
             self._reports_reassignments and progress.stage is ChangeStage.WAITING
         )
         if should_print and progress.sentence != self._last:
@@ -199,8 +198,8 @@ class _ProgressPrinter:
 
 
 def report_lost(progress: ChangeProgress) -> None:
-    """Print a progress message only if it reports a lost response or an interrupted change."""
-    if progress.stage in _ALWAYS_REPORTED:
+    """Print a progress message only if it reports a lost response. `run_command` reports interruptions."""
+    if progress.stage is ChangeStage.LOST:
         print_error(safe(progress.sentence))
 
 

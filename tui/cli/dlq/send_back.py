@@ -87,7 +87,7 @@ class _ThrottledProgress:
         self._reported_at = -inf
 
     def report(self, progress: ChangeProgress) -> None:
-        """Print the progress if the interval has passed. Lost responses and interruptions are always printed."""
+        """Print the progress if the interval has passed. Lost responses are always printed."""
         report_lost(progress)
         if progress.stage is ChangeStage.SENT:
             self._reported_at = time.monotonic()

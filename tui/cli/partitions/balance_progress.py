@@ -69,7 +69,7 @@ class RunProgress:
 
     def report(self, progress: ChangeProgress) -> None:
         """Show a progress report, unless it is too soon after a similar one."""
-        if progress.stage in (ChangeStage.CHECKING, ChangeStage.SENT):
+        if progress.stage in (ChangeStage.CHECKING, ChangeStage.SENT, ChangeStage.INTERRUPTED):
             return
         text, now = safe(progress.sentence), self._monotonic()
         status, _, warning = text.partition(". ")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import threading
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
@@ -13,13 +12,9 @@ from ktui.adapters.changes.operations.balance import BalanceDisks
 from ktui.adapters.changes.operations.resume_balance import ResumeBalance
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage
 from ktui.adapters.changes.reassignments.batched.journal_file import JournalLockedError
-from ktui.adapters.changes.reassignments.batched.outcome import interruption_text
 from ktui.adapters.common.errors import GuardError
-from ktui.adapters.common.exit_hooks import before_exit
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.text.moves import move_lines
-from ktui.tui.text.sanitise import safe
-from ktui.tui.tty import terminal
 from ktui.tui.views.balance.running import RUNNING, RunningBalance
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
@@ -44,18 +39,10 @@ class BatchedRunDialog(ChangeDialog):
         if feed in RUNNING:
             raise JournalLockedError
         RUNNING[feed] = self._run = RunningBalance(activity=self._ACTIVITY)
-        # Whichever comes first takes the lock: the end of the run, or the exit hook, which may be called twice.
-        has_ended = threading.Lock()
-        before_exit(lambda: _advise_on_exit(has_ended))
         try:
-            outcome = await super()._send(cluster, plan)
-        except Exception:
-            has_ended.acquire(blocking=False)
-            raise
+            return await super()._send(cluster, plan)
         finally:
             del RUNNING[feed]
-        has_ended.acquire(blocking=False)
-        return outcome
 
     def _post_progress(self, progress: ChangeProgress) -> None:
         if self._run is not None and progress.stage is ChangeStage.WAITING:
@@ -151,9 +138,3 @@ class CancelBalanceDialog(ChangeDialog):
                 running := RUNNING.get(self._state.feed)
             ) is not None:  # The balance was not stopped after all.
                 running.is_cancelled = False
-
-
-def _advise_on_exit(has_ended: threading.Lock) -> None:
-    """Print how to continue a balance that the exit interrupts."""
-    if has_ended.acquire(blocking=False):
-        terminal.write_line(f"ktui: {safe(interruption_text(ChangeStage.WAITING))}")

@@ -9,7 +9,7 @@ from typing import Final
 
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record
-from ktui.tui.exports.new_files import open_private
+from ktui.tui.exports.new_files import _new_export
 from ktui.tui.exports.record_json import record_line
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted
@@ -31,7 +31,7 @@ async def export_records(records: Iterable[Record], topic: str, decoder: Decoder
     count = truncated = 0
     decoder = decoder.for_whole_records()
     try:
-        with await asyncio.to_thread(open, path, "x", encoding="utf-8", opener=open_private) as file:
+        with _new_export(path) as file:
             for record in records:
                 await decoder.prepare([record])
                 file.write(record_line(record, decoder))

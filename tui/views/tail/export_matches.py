@@ -22,7 +22,7 @@ from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.csv_table import csv_line
 from ktui.tui.exports.line_chunks import line_chunks
-from ktui.tui.exports.new_files import open_private
+from ktui.tui.exports.new_files import _new_export
 from ktui.tui.exports.record_fields import fields_csv
 from ktui.tui.exports.record_json import record_line
 from ktui.tui.text.chart_data import file_stem
@@ -78,16 +78,9 @@ async def _export(
     path: Path, settings: ConsoleSettings, spec: TailSpec, view: TailSnapshot, cluster: TailedCluster | None
 ) -> str:
     decoder = create_decoder(settings, lambda: None, spec.formats).for_whole_records()
-    file = await asyncio.to_thread(
-        open, path, "x", encoding="utf-8", errors="backslashreplace", newline="", opener=open_private
-    )
-    try:
-        with file:
-            writer = _RecordWriter(file, decoder, as_csv=path.suffix == ".csv")
-            reason = await _write_matches(writer, cluster, spec, view)
-    except BaseException:
-        await asyncio.to_thread(path.unlink, missing_ok=True)
-        raise
+    with _new_export(path) as file:
+        writer = _RecordWriter(file, decoder, as_csv=path.suffix == ".csv")
+        reason = await _write_matches(writer, cluster, spec, view)
     warning = f" The export may be incomplete, because {reason}." if reason else ""
     if writer.older:
         warning += f" {counted(writer.older, 'record is', 'records are')} older than the start time."

@@ -378,7 +378,6 @@ class TailView(View):
                 self._toggle_latest_per_key(self._run.spec)
             case "stop-reading" if self._is_exporting:
                 self.workers.cancel_group(self, "export")
-                self.post_message(Say("The export was cancelled."))
             case "stop-reading" if self._run is not None:
                 self._run.stop()
                 self._is_changed_since = True

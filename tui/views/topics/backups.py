@@ -18,7 +18,7 @@ from ktui.adapters.backups.backup import (
 )
 from ktui.adapters.backups.file_reader import file_stamp
 from ktui.adapters.backups.verification import Progress, VerifiedBackup, verify_backup
-from ktui.adapters.changes.backups import back_up_by_name
+from ktui.adapters.changes.backups import _track_backup, back_up_by_name
 from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.common.errors import AdapterError, ConfigError
@@ -73,7 +73,8 @@ async def back_up(app: DialogHost, chosen: Selection) -> None:
         path = values["file"].absolute()
         start = partial(_start_backup, app, name, path, values["rate"])
         try:
-            result = await run_with_progress(app, title, f"Writing {path}", start)
+            with _track_backup(name, path):
+                result = await run_with_progress(app, title, f"Writing {path}", start)
         except AdapterError as error:
             earlier, form = form, make_form()
             form.resume(earlier, safe(f"{str(error).rstrip('.')}. No backup was written."))

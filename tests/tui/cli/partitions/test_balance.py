@@ -22,7 +22,7 @@ from ktui.adapters.changes.reassignments.reassignment_file import read_reassignm
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.placement.model import Move
-from ktui.tui.cli.exits import exit_code_for, print_error
+from ktui.tui.cli.exits import _print_interruptions, exit_code_for, print_error
 from ktui.tui.cli.partitions import balance
 from ktui.tui.cli.partitions.balance_progress import LOG_INTERVAL_S, PlanningProgress, RunProgress
 from ktui.tui.cli.root import command_line
@@ -48,6 +48,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> UnevenCluster:
         try:
             with suppress(asyncio.CancelledError):
                 sys.exit(asyncio.run(work()))
+            _print_interruptions()
             sys.exit(INTERRUPTED)
         except AdapterError as error:
             print_error(str(error))
