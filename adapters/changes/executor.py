@@ -10,6 +10,7 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Any, Final
 
+from ktui.adapters.changes._user_sources import shared_user_sources
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_folder
 from ktui.adapters.changes.change import Change
@@ -147,7 +148,10 @@ class ChangeExecutor:
             self.admin, self._target, identity, self.snapshot(), self._principal, self.state_folder
         )
         try:
-            with optional_reads_timeout(self._target.timeout_s):
+            with (
+                optional_reads_timeout(self._target.timeout_s),
+                shared_user_sources(context, operation.read_scope(change)),
+            ):
                 draft = await operation.plan(context, change)
         except AuthorizationError as error:
             raise _with_required_permissions(error, operation) from None

@@ -40,10 +40,14 @@ def optional_reads_timeout(timeout_s: float) -> Iterator[None]:
         _LEAST_TIMEOUT_S.reset(token)
 
 
+def _optional_timeout_s(within_s: float = BEST_EFFORT_TIMEOUT_S) -> float:
+    return max(within_s, _LEAST_TIMEOUT_S.get())
+
+
 async def best_effort(question: Awaitable[T], *, within_s: float = BEST_EFFORT_TIMEOUT_S) -> T | Unknown:
     """Await a request and return its result, or UNKNOWN if it fails or times out."""
     try:
-        async with network_timeout(max(within_s, _LEAST_TIMEOUT_S.get())):
+        async with network_timeout(_optional_timeout_s(within_s)):
             return await question
     except (AdapterError, TimeoutError):
         return UNKNOWN

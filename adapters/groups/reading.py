@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final, TypeVar
 
@@ -219,25 +219,34 @@ async def find_topic_consumers(
     link: Link, groups: Sequence[GroupListing], topic: str, indexes: Sequence[int]
 ) -> tuple[set[str], str | None]:
     """Return which of one coordinator's groups consume the topic, and the reason if any could not be checked."""
+    return await _find_consumers(link, groups, {topic: indexes})
+
+
+async def _find_consumers(
+    link: Link, groups: Sequence[GroupListing], parts: Mapping[str, Sequence[int]]
+) -> tuple[set[str], str | None]:
+    """Do what `find_topic_consumers` does for several topics at once."""
     found: set[str] = set()
     reason: str | None = None
     for kind in GroupType:
         names = [group.name for group in groups if group.type is kind]
         if not names:
             continue
-        for name, result in (await fetch_group_offsets(link, kind, names, {topic: indexes})).items():
+        for name, result in (await fetch_group_offsets(link, kind, names, parts)).items():
             if isinstance(result, AdapterError):
                 reason = str(result)
-            elif any(key[0] == topic for key in result):
+            elif any(key[0] in parts for key in result):
                 found.add(name)
         live = [g.name for g in groups if g.type is kind and g.state not in EMPTY_STATES]
         if live:
-            found |= await _groups_assigned_to(link, kind, live, topic)
+            found |= await _groups_assigned_to(link, kind, live, parts)
     return found, reason
 
 
-async def _groups_assigned_to(link: Link, kind: GroupType, names: Sequence[str], topic: str) -> set[str]:
-    """Return the names of the groups that have a member assigned to the topic."""
+async def _groups_assigned_to(
+    link: Link, kind: GroupType, names: Sequence[str], topics: Collection[str]
+) -> set[str]:
+    """Return the names of the groups that have a member assigned to any of the topics."""
     try:
         described = await describe_groups(link, kind, names)
     except NotSupportedError:
@@ -245,5 +254,5 @@ async def _groups_assigned_to(link: Link, kind: GroupType, names: Sequence[str],
     return {
         n
         for n, description in described.items()
-        if isinstance(description, GroupDescription) and description.reads(topic)
+        if isinstance(description, GroupDescription) and any(map(description.reads, topics))
     }

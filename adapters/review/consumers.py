@@ -6,14 +6,12 @@ import asyncio
 import time
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from functools import partial
 from typing import Final
 
+from ktui.adapters._topic_users.groups import topics_of, why_groups_may_be_hidden
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError, FailureKind
@@ -30,8 +28,6 @@ from ktui.adapters.review.unused import has_only_abandoned_groups
 
 _MAX_COMMIT_LOGS: Final = 20
 _GROUPS: Final = "groups"
-_HIDDEN_REASON: Final = "ACLs may hide some groups; needs Describe on Cluster"
-_UNREPORTED_REASON: Final = "the server does not support authorized operations, so ACLs may hide groups"
 _REBALANCING_REASON: Final = "the group is rebalancing and has no offsets, so its topics are unknown"
 
 
@@ -70,16 +66,8 @@ class GroupSurvey(GroupLister):
         down = [broker.id for broker in self._snapshot.brokers if broker.state is not BrokerState.UP]
         if down and self._snapshot.topics.get(OFFSETS_TOPIC) is None:
             self._add_fault(f"broker {down[0]}", "the broker is down, and it may be a group coordinator")
-        try:
-            describe = partial(describe_cluster, include_operations=True)
-            cluster = await self._client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)
-        except AdapterError as error:
-            self._add_fault("cluster", f"cannot check whether ACLs hide groups: {error}", error.kind)
-            return
-        if cluster.operations is None:
-            self._add_fault("cluster", _UNREPORTED_REASON, FailureKind.UNSUPPORTED)
-        elif AclOperation.DESCRIBE not in cluster.operations:
-            self._add_fault("cluster", _HIDDEN_REASON, FailureKind.DENIED)
+        if (hidden := await why_groups_may_be_hidden(self._client)) is not None:
+            self._add_fault("cluster", *hidden)
 
     async def _read_coordinator(self, broker: int, groups: Sequence[GroupListing]) -> None:
         """Read the offsets of one coordinator's groups, and the members of those that may have any."""
@@ -94,19 +82,12 @@ class GroupSurvey(GroupLister):
 
     def _add_group(self, name: str, report: GroupReport) -> None:
         """Add a group to the topics on which it has offsets or members."""
-        committed: dict[str, dict[int, int]] = {}
-        for (topic, index), position in (report.offsets or {}).items():
-            committed.setdefault(topic, {})[index] = position.offset
-        assigned: set[str] = set()
-        if (description := report.seen) is not None:
-            for member in description.members:
-                is_unknown = member.assigned is None or description.state in REBALANCING_STATES
-                assigned.update(member.assigned or (), committed if is_unknown else ())
-            if not (assigned or committed) and _awaits_assignment(description):
-                self._unreadable[name] = _REBALANCING_REASON
-        for topic in assigned.union(committed):
+        uses = topics_of(report)
+        if not uses and report.seen is not None and _awaits_assignment(report.seen):
+            self._unreadable[name] = _REBALANCING_REASON
+        for topic, use in uses.items():
             if (facts := self._topics.get(topic)) is not None:
-                facts.groups.append(GroupPosition(name, topic in assigned, committed.get(topic, {})))
+                facts.groups.append(GroupPosition(name, *use))
 
     def _add_fault(self, where: str, reason: str, kind: FailureKind | None = None) -> None:
         self._faults[_GROUPS, where] = ReadFailure(_GROUPS, where, reason, time.time(), kind=kind)

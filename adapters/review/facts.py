@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
+from ktui.adapters._topic_users.model import TopicUsers
 from ktui.adapters.client.types import OffsetAndTimestamp
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import Column, column
@@ -83,6 +84,8 @@ class TopicFacts:
     """The transaction that keeps each partition from being compacted."""
     groups: list[GroupPosition] = field(default_factory=list)
     traffic: Traffic | None = None
+    others: TopicUsers = field(default_factory=TopicUsers)
+    """The users that need no group: MirrorMaker and connectors."""
     retained_ms: int | None = None
     """The window that all partitions retain, if `retention.bytes` has deleted records of the last hour."""
     is_committing: dict[str, bool] = field(default_factory=dict)

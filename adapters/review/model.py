@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from dataclasses import field
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
+from ktui.adapters._topic_users.model import TopicUsers
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
@@ -64,6 +66,8 @@ class Usage:
     """The abandoned groups whose recent commits are unknown."""
     may_hide_records: bool = False
     """Whether the absence of recent records could not be verified."""
+    others: TopicUsers = field(default_factory=TopicUsers)
+    """The users that need no group, and the reasons why there may be more."""
 
 
 @frozen

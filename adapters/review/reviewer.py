@@ -8,6 +8,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters._topic_users.model import Check
+from ktui.adapters._topic_users.search import UserSearch
+from ktui.adapters._topic_users.sources import UserSources
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import (
@@ -18,7 +21,7 @@ from ktui.adapters.cluster.model import (
     broker_location,
 )
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.common.steps import Steps, StepTimer, run_steps
+from ktui.adapters.common.steps import Steps, StepTimer, run_steps, step_chunks
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.review.blocking import BlockingTransactions
 from ktui.adapters.review.compaction import find_compaction_problems
@@ -128,6 +131,7 @@ class TopicReviewer:
             read_traffic(self._config, self._brokers, self._topics),
             offsets.read_ends(),
             groups.run(),
+            self._read_other_users(),
             read_configs(self._client, list(self._topics.values()), show_progress),
         )
         hidden = await check_hidden_topics(self._client, self._snapshot, sizes, self._is_selected)
@@ -145,6 +149,19 @@ class TopicReviewer:
         self._faults += (*groups.faults, *hidden, *size_faults, *down, *metrics_faults)
         gap = next((f"{fault.where}: {fault.reason}" for fault in groups.faults), None)
         return ClusterFacts(round(time.time() * 1000), self._idle_ms, sizes, gap)
+
+    async def _read_other_users(self) -> None:
+        """Add the users that `GroupSurvey` cannot see to each topic."""
+        sources = UserSources(self._client, self._config, {topic.name for topic in self._snapshot.topics})
+        search = UserSearch(sources, {}, (Check.MIRROR_MAKER, Check.CONNECTORS))
+        await search.run((), within_s=self._config.timeout_s)
+        await run_steps(self._add_other_users(search))
+
+    def _add_other_users(self, search: UserSearch) -> Steps[None]:
+        for chunk in step_chunks(list(self._topics.values())):
+            for facts in chunk:
+                facts.others = search.result(facts.name)
+            yield
 
     def _compare_end_offsets(
         self, cluster: ClusterFacts, earlier: Mapping[str, EndOffsets]

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
+from ktui.adapters._topic_users.model import TopicUser, UserKind
 from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
 from ktui.adapters.review.facts import LARGE_TOPIC_BYTES, ClusterFacts, GroupPosition, TopicFacts
 from ktui.adapters.review.model import HOUR_MS, Finding, FindingKind, Unchecked, Usage
@@ -78,6 +79,7 @@ def find_unused(facts: TopicFacts, cluster: ClusterFacts) -> Iterator[Finding]:
         is_dead_letter=is_dead_letter,
         unchecked_groups=tuple(sorted(abandoned - facts.is_committing.keys())),
         may_hide_records=facts.may_hide_records,
+        others=facts.others,
     )
     # A topic that is still written may well have a consumer that commits no offsets.
     is_written = kind in (FindingKind.NO_CONSUMER_SEEN, FindingKind.ABANDONED_GROUP)
@@ -94,9 +96,14 @@ def _classify(
         return FindingKind.EMPTIED if facts.ends else FindingKind.NEVER_WRITTEN
     if is_idle(facts, cluster):
         return FindingKind.IDLE
-    if is_consumed:
+    if is_consumed or any(map(_needs_no_group, facts.others.users)):
         return None
     return FindingKind.ABANDONED_GROUP if has_abandoned else FindingKind.NO_CONSUMER_SEEN
+
+
+def _needs_no_group(user: TopicUser) -> bool:
+    """Return whether the user explains a written topic without consumers: it is mirrored, or is a standby copy."""
+    return user.kind is UserKind.MIRROR_MAKER and not user.is_guess
 
 
 def _is_abandoned(group: GroupPosition, facts: TopicFacts, cluster: ClusterFacts) -> bool:

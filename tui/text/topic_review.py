@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from datetime import UTC
 from typing import Final, NamedTuple
 
+from ktui.adapters._topic_users.wording import gap_text, user_label
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.review.log_config import TIMESTAMP_LIMIT, LogConfig
@@ -33,7 +34,7 @@ from ktui.tui.text.formats import age, counted, duration_ms, first_few, ids, siz
 from ktui.tui.text.transactions import verdict_reason
 
 NO_CONSUMER_CAVEAT: Final = (
-    "Consumers that commit no offsets are not visible, such as MirrorMaker 2 or Spark, and offsets expire after "
+    "Consumers that commit no offsets are not visible, such as Spark, and offsets expire after "
     "7 days by default."
 )
 _FUTURE_CAVEAT: Final = (
@@ -126,7 +127,7 @@ def _unused(finding: Finding, usage: Usage, config: LogConfig, review: TopicRevi
     may_be_needed = is_consumed or usage.abandoned_groups or config.is_compacted or usage.is_dead_letter
     if doubt := _reason_to_keep(finding.kind, config, review.idle_ms):
         evidence += f" {doubt}"
-    if may_be_needed or doubt:
+    if may_be_needed or doubt or usage.others.users or _new_gaps(usage):
         fix = "Ask its owners whether the topic is still needed, and delete it if it is not."
         return Explanation(summary, evidence, fix, caveat=caveat)
     fix = f"If its owners agree, delete it to free {counted(usage.replicas, 'replica')}."
@@ -183,13 +184,21 @@ def _describe_use(usage: Usage, config: LogConfig) -> Iterator[str]:
             names = first_few(usage.unchecked_groups, _MAX_NAMES)
             yield f"The recent commits of {names} are unknown, so a job such as Flink may still be running."
     elif not usage.is_fetched:
-        yield "No consumer seen: no group has offsets or members on it."
+        yield f"{'No' if usage.others.users else 'No consumer seen: no'} group has offsets or members on it."
+    if usage.others.users:
+        yield f"It is used by {first_few([user_label(user) for user in usage.others.users], _MAX_NAMES)}."
+    if gaps := _new_gaps(usage):
+        yield f"Could not check {'; '.join(gaps)}."
     if usage.bytes_out is not None:
         yield f"Clients have fetched {size_with_unit(round(usage.bytes_out))} since the brokers started."
     if config.is_compacted:
         yield "It is compacted, so it may be a table that an application reads at every start."
     if usage.is_dead_letter:
         yield "Its name suggests a dead-letter or retry topic, which is needed even while it is quiet."
+
+
+def _new_gaps(usage: Usage) -> list[str]:
+    return [gap_text(gap) for gap in usage.others.gaps if not gap.is_permanent]
 
 
 def _future(finding: Finding, future: FutureRecords, config: LogConfig, now_ms: int) -> Explanation:

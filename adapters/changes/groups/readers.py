@@ -1,15 +1,22 @@
-"""Finds the consumer groups that read a topic, to warn before a destructive change."""
+"""Warns about a topic's users before a destructive change, with the members and lag of its consumer groups."""
 
 from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import field, replace
-from functools import partial
 from typing import Final
 
+from ktui.adapters._topic_users.groups import GroupScan
+from ktui.adapters._topic_users.model import Check
+from ktui.adapters._topic_users.search import UserSearch
+from ktui.adapters.changes._user_warnings import (
+    record_deletion_warnings,
+    search_users,
+    topic_deletion_warnings,
+)
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.recent_commits import (
     format_commit_age,
@@ -17,32 +24,26 @@ from ktui.adapters.changes.groups.recent_commits import (
     unknown_commits_text,
 )
 from ktui.adapters.changes.operation import PlanContext
-from ktui.adapters.changes.optional_reads import BEST_EFFORT_TIMEOUT_S, UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.optional_reads import (
+    UNKNOWN,
+    Unknown,
+    best_effort,
+    unknown_to_none,
+)
 from ktui.adapters.changes.topics.offset_ranges import fetch_offset_ranges
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.common.formats import counted, first_few
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
-from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, Member
+from ktui.adapters.groups.model import Member
 from ktui.adapters.groups.reading import (
-    GROUPS_PER_REQUEST,
     GroupReport,
-    batches,
-    find_topic_consumers,
-    read_groups,
 )
-from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.frozen import frozen
 
 _MAX_NAMED_GROUPS: Final = 3
-_MAX_DESCRIBED_GROUPS: Final = 50
-"""The maximum number of groups described per coordinator. Groups with members come first."""
 _MAX_COMMIT_LOGS: Final = 20
 """The maximum number of empty groups whose recent commits are read. Those with the least lag come first."""
-_TIMEOUT_SHARE: Final = 0.3
-"""The share of the connection's timeout that a plan may wait for the groups."""
 
 
 @frozen
@@ -96,45 +97,40 @@ async def read_consumers(
 
 
 async def _search(admin: AdminClient, topic: TopicDescription) -> _Search:
-    brokers = list((await admin.identity()).brokers)
-    results = await asyncio.gather(
-        *(
-            admin.client.on_broker(
-                ApiKey.LIST_GROUPS, broker, partial(_read_groups_on_broker, broker=broker, topic=topic)
-            )
-            for broker in brokers
-        )
-    )
-    ranges = await fetch_offset_ranges(admin, topic)
-    readers = [
-        _summarize_group(name, group, topic, ranges)
-        for groups, _ in results
-        for name, group in groups.items()
-    ]
+    """Scan all coordinators for the topic's groups. Raises AdapterError if one does not respond."""
+    scan = GroupScan(admin.client, {topic.name: range(len(topic.partitions))})
+    await scan.run(list((await admin.identity()).brokers))
+    for error in scan.errors.values():
+        raise error
+    return _summarize_scan(scan, topic, await fetch_offset_ranges(admin, topic))
+
+
+def _summarize_scan(scan: GroupScan, topic: TopicDescription, ranges: Mapping[int, OffsetRange]) -> _Search:
+    readers = [_summarize_group(name, group, topic, ranges) for name, group in scan.reports.items()]
     readers.sort(key=lambda reader: (-reader.members, reader.group))
-    return _Search(tuple(readers), next((gap for _, gap in results if gap), None))
+    return _Search(tuple(readers), scan.omission)
 
 
 async def consuming_groups_before_deletion(
     admin: AdminClient, topic: TopicDescription
 ) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic. Raises AdapterError if none is active while some groups are offline."""
-    return (await _search_before_deletion(admin, topic)).readers
+    found = await _search(admin, topic)
+    await _reject_offline_groups(admin, found)
+    return found.readers
 
 
-async def _search_before_deletion(admin: AdminClient, topic: TopicDescription) -> _Search:
-    """Search for the topic's groups, raising AdapterError if none is active while some groups are offline.
+async def _reject_offline_groups(admin: AdminClient, found: _Search) -> None:
+    """Raise AdapterError if no group is active while some groups are offline.
 
     No broker lists a group whose offsets partition has no leader. Detecting that requires Describe on
     `__consumer_offsets`.
     """
-    found = await _search(admin, topic)
     if not any(reader.members for reader in found.readers):
         with suppress(AuthorizationError):
             offsets = await admin.topic(OFFSETS)
             if offsets is not None and offsets.leaderless:
                 raise AdapterError(f"some groups are unknown because partitions of {OFFSETS} have no leader")
-    return found
 
 
 async def with_recent_commits(
@@ -151,26 +147,35 @@ async def with_recent_commits(
 
 
 async def read_consumer_warnings(context: PlanContext, topic: TopicDescription) -> tuple[str, ...]:
-    """Return the warnings about a topic's consumers before its records are deleted."""
-    found = await _try_find_groups(context, topic)
-    if found is UNKNOWN:
-        return tuple(consumer_warnings(None))
-    readers = await with_recent_commits(context.admin, topic.name, found.readers)
-    return (*consumer_warnings(readers), *found.warnings)
+    """Return the warnings about a topic's users before it is deleted."""
+    search, ranges, found, gaps = await _find_users(context, topic, Check)
+    readers = await with_recent_commits(context.admin, topic.name, found)
+    has_all_ranges = ranges is not None and len(ranges) == len(topic.partitions)
+    return (
+        *topic_deletion_warnings(search.result(topic.name), ranges if has_all_ranges else None),
+        *gaps,
+        *consumer_warnings([_without_synced_commits(reader, topic.name, search) for reader in readers]),
+    )
+
+
+def _without_synced_commits(reader: ReadingGroup, topic: str, search: UserSearch) -> ReadingGroup:
+    """Ignore the recent commits of a standby group, which MirrorMaker makes and which prove no consumer."""
+    checkpoints = None if reader.members else search.mirrors.checkpoints_of(reader.group, (topic,))
+    committed = {(topic, index): offset for index, offset in reader.offsets.items()}
+    return replace(reader, commit_age_s=None) if checkpoints and checkpoints.explain(committed) else reader
 
 
 async def read_unread_warnings(
     context: PlanContext, topic: TopicDescription, deleted: Mapping[int, range]
 ) -> tuple[str, ...]:
-    """Name the groups that have yet to read some of the `deleted` offsets, those that lose the most first."""
-    found = await _try_find_groups(context, topic)
-    if found is UNKNOWN:
-        return tuple(consumer_warnings(None))
-    unread = Counter({reader.group: _count_unread(reader, deleted) for reader in found.readers})
+    """Name the users that need some of the `deleted` offsets. The groups that lose the most come first."""
+    search, ranges, found, gaps = await _find_users(context, topic, set(Check) - {Check.SCHEMA_REGISTRY})
+    unread = Counter({reader.group: _count_unread(reader, deleted) for reader in found})
     groups = [f"{name} (up to {counted(count, 'record')})" for name, count in unread.most_common() if count]
-    if not groups:
-        return found.warnings
-    return (f"Groups that will lose unread records: {first_few(groups, _MAX_NAMED_GROUPS)}.", *found.warnings)
+    losses = (
+        (f"Groups that will lose unread records: {first_few(groups, _MAX_NAMED_GROUPS)}.",) if groups else ()
+    )
+    return (*record_deletion_warnings(search.result(topic.name), deleted, ranges), *losses, *gaps)
 
 
 def _count_unread(reader: ReadingGroup, deleted: Mapping[int, range]) -> int:
@@ -181,9 +186,17 @@ def _count_unread(reader: ReadingGroup, deleted: Mapping[int, range]) -> int:
     )
 
 
-async def _try_find_groups(context: PlanContext, topic: TopicDescription) -> _Search | Unknown:
-    within_s = max(BEST_EFFORT_TIMEOUT_S, _TIMEOUT_SHARE * context.target.timeout_s)
-    return await best_effort(_search_before_deletion(context.admin, topic), within_s=within_s)
+async def _find_users(
+    context: PlanContext, topic: TopicDescription, checks: Iterable[Check]
+) -> tuple[UserSearch, Mapping[int, OffsetRange] | None, tuple[ReadingGroup, ...], tuple[str, ...]]:
+    """Return a finished search, the topic's offsets if known, its groups, and warnings if there may be more groups."""
+    search = await search_users(context, topic, checks)
+    # The offsets come last, so that no commit or offset sync looks beyond the end.
+    ranges = unknown_to_none(await best_effort(fetch_offset_ranges(context.admin, topic)))
+    found = _summarize_scan(search.groups, topic, ranges or {})
+    if search.groups.errors or await best_effort(_reject_offline_groups(context.admin, found)) is UNKNOWN:
+        return search, ranges, found.readers, tuple(consumer_warnings(None))
+    return search, ranges, found.readers, found.warnings
 
 
 def consumer_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
@@ -212,31 +225,6 @@ def _describe_group(reader: ReadingGroup) -> str:
     if isinstance(reader.commit_age_s, float):
         return f"{reader.group} (no members, but {format_commit_age(reader.commit_age_s)}{lag})"
     return f"{reader.group} ({counted(reader.members, 'member')}{lag})"
-
-
-async def _read_groups_on_broker(
-    link: Link, broker: int, topic: TopicDescription
-) -> tuple[dict[str, GroupReport], str | None]:
-    """Return one coordinator's groups that consume the topic, by name, and the reason if any were not checked."""
-    groups = await list_groups(link, broker)
-    indexes = [partition.index for partition in topic.partitions]
-    found: list[GroupListing] = []
-    gap: str | None = None
-    for batch in batches(groups, GROUPS_PER_REQUEST):
-        names, reason = await find_topic_consumers(link, batch, topic.name, indexes)
-        gap = gap or reason
-        found += [group for group in batch if group.name in names]
-    found.sort(key=lambda group: group.state in EMPTY_STATES)
-    reports = await read_groups(link, found[:_MAX_DESCRIBED_GROUPS])
-    gap = gap or next(
-        (one.reason for one in reports.values() if one.offsets is None or one.seen is None), None
-    )
-    if not gap and len(found) > _MAX_DESCRIBED_GROUPS:
-        gap = (
-            f"broker {broker} coordinates {len(found):,} groups that consume {topic.name}, "
-            f"and ktui checks only {_MAX_DESCRIBED_GROUPS}"
-        )
-    return reports, gap
 
 
 def _summarize_group(

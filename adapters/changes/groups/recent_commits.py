@@ -1,14 +1,21 @@
-"""Detects consumers that assign their own partitions, as Flink does. Their group is empty while they run."""
+"""Detects clients that commit for an empty group: MirrorMaker, and consumers that assign partitions, as Flink does."""
 
 from __future__ import annotations
 
 from collections.abc import Collection
 from typing import Final
 
+from ktui.adapters._mirror.names import MirrorLog
+from ktui.adapters._topic_users.mirrors import GroupCheckpoints
+from ktui.adapters._topic_users.model import Check
+from ktui.adapters._topic_users.search import UserSearch
+from ktui.adapters.changes._user_sources import user_sources
+from ktui.adapters.changes._user_warnings import gap_warnings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import CurrentGroup
-from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, _optional_timeout_s, best_effort
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
 
@@ -37,8 +44,38 @@ def commit_age(log: GroupLog, topics: Collection[str]) -> float | Unknown | None
 async def overwrite_warnings(
     admin: AdminClient, group: CurrentGroup, topics: Collection[str]
 ) -> tuple[str, ...]:
-    """Warn if a consumer without membership may undo a change to the group's offsets on these topics."""
-    if group.seen.is_live or not any(topic in topics for topic, _ in group.offsets):
+    """Warn if MirrorMaker or a consumer without membership may undo a change to the group's offsets on these topics."""
+    if group.seen.is_live:
+        return ()
+    committed = {key: offset for key, offset in group.offsets.items() if key[0] in topics}
+    consumer, (checkpoints, gaps) = await gather_pair(
+        _consumer_warnings(admin, group, topics), _read_checkpoints(admin, group.listed.name, topics)
+    )
+    if checkpoints is None:
+        return (*consumer, *gaps)
+    mirror = (
+        f"MirrorMaker writes checkpoints for {group.listed.name} from cluster {', '.join(checkpoints.aliases)}. If it "
+        "syncs group offsets (sync.group.offsets.enabled), it will overwrite any offset that is missing or behind "
+        "its checkpoint. Stop MirrorMaker or exclude the group first."
+    )
+    return (mirror,) if checkpoints.explain(committed) else (mirror, *consumer)
+
+
+async def _read_checkpoints(
+    admin: AdminClient, group: str, topics: Collection[str]
+) -> tuple[GroupCheckpoints | None, tuple[str, ...]]:
+    """Return the group's checkpoints on these topics, and a warning if there may be others."""
+    search = UserSearch(user_sources(admin), {}, (Check.MIRROR_MAKER,), mirror_logs=(MirrorLog.CHECKPOINTS,))
+    await search.run((), within_s=_optional_timeout_s())
+    return search.mirrors.checkpoints_of(group, topics), tuple(
+        gap_warnings(search.gaps(), Check.MIRROR_MAKER)
+    )
+
+
+async def _consumer_warnings(
+    admin: AdminClient, group: CurrentGroup, topics: Collection[str]
+) -> tuple[str, ...]:
+    if not any(topic in topics for topic, _ in group.offsets):
         return ()
     name = group.listed.name
     age_s = await read_commit_age(admin, name, topics)

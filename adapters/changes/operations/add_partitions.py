@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from ktui.adapters.changes._user_warnings import read_partition_warnings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
@@ -144,7 +145,11 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             request=f"CreatePartitions: {change.topic}, from {current:,} to {counted(change.count, 'partition')}",
             undo="not possible. Partitions cannot be removed.",
             facts=(f"partitions   {current:,} → {change.count:,}",),
-            warnings=(*remote_metadata_warnings(topic.name), _KEY_MAPPING_WARNING),
+            warnings=(
+                *remote_metadata_warnings(topic.name),
+                *await read_partition_warnings(context, topic),
+                _KEY_MAPPING_WARNING,
+            ),
             impact=TopicImpact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
             refusals=remote_metadata_refusals(topic.name, is_overridden=change.ignores_tiered_storage),
         )

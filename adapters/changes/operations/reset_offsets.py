@@ -10,6 +10,7 @@ from typing import Final
 from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.groups._streams_state import streams_state_warnings
 from ktui.adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
     CurrentGroup,
@@ -49,6 +50,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
@@ -158,7 +160,10 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         )
         if not change.only and await may_have_hidden_offsets(context.admin, state):
             warnings.append(_HIDDEN_OFFSETS_WARNING)
-        running = await overwrite_warnings(context.admin, state, {topic for topic, _ in keys})
+        running, stateful = await gather_pair(
+            overwrite_warnings(context.admin, state, {topic for topic, _ in keys}),
+            streams_state_warnings(context.admin, state),
+        )
         stays = {key: offset for key, offset in targets.offsets.items() if state.offsets.get(key) == offset}
         positions = {(move.topic, move.index): move.after for move in moves[:_MAX_PLAN_LINES]}
         describe = partial(
@@ -174,7 +179,14 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             replace(change, moves=moves, stays=stays),
             request=f"OffsetCommit: {change.group}, {counted(len(moves), 'partition')}",
             undo=_NEW_GROUP_UNDO if state.is_new else _UNDO,
-            warnings=(*_leading_warnings(change, state), *skipped, *running, *warnings, *targets.warnings),
+            warnings=(
+                *_leading_warnings(change, state),
+                *skipped,
+                *running,
+                *stateful,
+                *warnings,
+                *targets.warnings,
+            ),
             facts=tuple(_plan_lines(moves, targets.ends, len(keys), unread)),
             receiver=state.coordinator_text,
         )

@@ -14,6 +14,7 @@ from ktui.frozen import frozen
 
 PARTITIONS_PER_PAGE: Final = 2000
 """The number of partitions per response, which is the brokers' default max.request.partition.size.limit."""
+_PARTITIONS_PER_NAME_PAGE: Final = 100
 
 
 @frozen
@@ -100,6 +101,21 @@ async def describe_partitions_by_topic(link: Link, names: Sequence[str]) -> dict
         previous, start = start, (next_cursor.topic_name, next_cursor.partition_index)
         if previous is not None and start <= previous:
             raise ProtocolError("DescribeTopicPartitions: the cursor does not advance")
+
+
+async def _topic_names_with_prefix(link: Link, prefix: str) -> list[str]:
+    """Return the names of the topics that start with the prefix. Brokers page through all topics in name order."""
+    names: list[str] = []
+    start: str = prefix
+    while True:
+        cursor = {"topic_name": start, "partition_index": 0}
+        request = {"topics": [], "response_partition_limit": _PARTITIONS_PER_NAME_PAGE, "cursor": cursor}
+        response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
+        page = sorted(topic.name for topic in response.topics if topic.name >= start)
+        names += [name for name in page if name.startswith(prefix)]
+        if response.next_cursor is None or not page or not page[-1].startswith(prefix):
+            return names
+        start = f"{page[-1]}-"  # The next valid name, which skips the topic's remaining partitions.
 
 
 def _parse_partition(part: Any) -> ElrPartition:

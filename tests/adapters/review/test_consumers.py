@@ -9,6 +9,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters._topic_users import groups
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import NoResponseError
@@ -92,7 +93,7 @@ async def test_a_group_whose_topics_are_unknown_is_a_fault(
 
     monkeypatch.setattr(consumers.GroupSurvey, "list_all", list_all)
     monkeypatch.setattr(consumers, "read_groups", read_groups)
-    monkeypatch.setattr(consumers, "describe_cluster", describe_cluster)
+    monkeypatch.setattr(groups, "describe_cluster", describe_cluster)
     facts = TopicFacts(topic("orders"))
     survey = consumers.GroupSurvey(Mock(), small(), {"orders": facts}, timeout_s=1.0)
     await survey.run()
