@@ -162,9 +162,7 @@ class UserSearch:
             await self.groups.is_done.wait()
             names, aliases = [], set(self._mirror_groups())
             if not aliases:
-                reason = (
-                    "before Kafka 3.8, only plans and the console find it unless it runs in dedicated mode"
-                )
+                reason = "the server cannot list topics by prefix; plans and the console check it"
                 self._gaps.append(Gap(Check.MIRROR_MAKER, reason, is_permanent=True))
         described = await client.describe_topics(
             set(candidate_names(aliases, self._topics)).difference(names)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Final
 
 from ktui.adapters._topic_users.model import Gap, Role, TopicUser, UserKind
@@ -17,6 +18,12 @@ _NOUNS: Final = {
     UserKind.DEBEZIUM: "Debezium",
     UserKind.CRUISE_CONTROL: "Cruise Control",
     UserKind.TOOL: "a tool",
+}
+_RELATIONS: Final = {
+    Role.OWNER: "owned by",
+    Role.PRODUCER: "written by",
+    Role.CONSUMER: "read by",
+    Role.SCHEMA: "described by",
 }
 
 
@@ -38,6 +45,14 @@ def user_label(user: TopicUser) -> str:
     """Return the user's name with what it keeps in the topic, and a label if it is a guess."""
     notes = ", ".join(filter(None, (user.holds, "a guess" if user.is_guess else None)))
     return f"{user_name(user)} ({notes})" if notes else user_name(user)
+
+
+def labels_by_relation(users: Iterable[TopicUser]) -> dict[str, list[str]]:
+    """Return the users' labels under phrases such as `owned by`, keeping their order."""
+    labels: dict[str, list[str]] = {}
+    for user in users:
+        labels.setdefault(_RELATIONS[user.role], []).append(user_label(user))
+    return labels
 
 
 def gap_text(gap: Gap) -> str:

@@ -32,6 +32,12 @@ MIN_TOPIC_BYTES: Final = 32
 CONNECTING: Final = frozenset({"TCP", "ApiVersions", "DescribeCluster"})
 HEALTH: Final = frozenset({"DescribeQuorum", "ListPartitionReassignments", "FetchSnapshot"})
 """Requests that are repeated by the clock, so that their number depends on the machine's speed."""
+OTHER_GROUP_TYPES: Final = (
+    "ConsumerGroupDescribe",
+    "ShareGroupDescribe",
+    "StreamsGroupDescribe",
+    "DescribeShareGroupOffsets",
+)
 
 
 @dataclass
@@ -99,12 +105,17 @@ def test_topic_commands(counted: Counted) -> None:
     listed = json.loads(counted.run("topic", "list", "--json", limits=limits, uncounted=HEALTH))["topics"]
     all_topics_bytes = counted.largest("Metadata")
 
-    limits |= {"ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 1}
+    limits |= {"ListOffsets": 2 * BROKERS, "DescribeTopicPartitions": 2}
+    # The search for the topics' users. Other tests may have left groups of any type.
+    limits |= {"ListGroups": BROKERS, "OffsetFetch": 4 * BROKERS, "DescribeGroups": 2 * BROKERS}
+    limits |= dict.fromkeys(OTHER_GROUP_TYPES, 4 * BROKERS)
     output = counted.run("topic", "describe", *counted.names, "--json", limits=limits, uncounted=HEALTH)
     described = json.loads(output)["topics"]
     assert [topic["partitions"][0]["latest"] for topic in described] == [RECORDS] * COUNT
     for topic in described:
         assert topic.pop("configs")
+        assert [user["name"] for user in topic.pop("users")] == [topic["name"]]
+        assert topic.pop("users_not_checked") == []
         assert {**topic, "partitions": 1} in listed
 
     limits |= {"ListOffsets": 2, "DescribeLogDirs": 1}
@@ -122,13 +133,7 @@ def test_group_commands(counted: Counted) -> None:
     counted.run("group", "describe", *counted.names, "--json", limits=limits)
 
     # Other tests may have left groups of any type.
-    other_types = (
-        "ConsumerGroupDescribe",
-        "ShareGroupDescribe",
-        "StreamsGroupDescribe",
-        "DescribeShareGroupOffsets",
-    )
-    limits = dict.fromkeys((*limits, *other_types), 6 * BROKERS)
+    limits = dict.fromkeys((*limits, *OTHER_GROUP_TYPES), 6 * BROKERS)
     groups = json.loads(counted.run("group", "list", "--lag", "--json", limits=limits))["groups"]
     lags = [(group["lag"], group["behind_s"] > 0) for group in groups if group["name"] in counted.names]
     assert lags == [(RECORDS - 1, True)] * COUNT

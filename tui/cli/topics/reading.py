@@ -8,12 +8,14 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters._topic_users.model import TopicUsers
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster._partition_states import is_under_replicated
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import VERSIONS, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
@@ -24,8 +26,9 @@ from ktui.frozen import frozen
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition, _partition_documents, unhealthy_partitions
 from ktui.tui.cli.colour import supports_colour
 from ktui.tui.cli.csv_output import print_csv
-from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
+from ktui.tui.cli.topics._users import gap_notes, user_fields, user_lines
 from ktui.tui.cli.topics.json import describe_document, list_document
 from ktui.tui.cli.topics.text import describe_lines, list_lines, problem_lines
 from ktui.tui.text.sanitise import safe
@@ -166,7 +169,10 @@ async def describe_topics(
         snapshot = await _read_snapshot(cluster)
         unique_names = list(dict.fromkeys(names))
         topics = [found for name in unique_names if (found := snapshot.topics.get(name)) is not None]
-        details = await fetch_details_of_topics(cluster.pool, topics, timeout_s=target.timeout_s)
+        details, users = await gather_pair(
+            fetch_details_of_topics(cluster.pool, topics, timeout_s=target.timeout_s),
+            _find_users(cluster, target, snapshot, topics),
+        )
         described = list(zip(topics, details, strict=True))
         missing = [name for name in unique_names if snapshot.topics.get(name) is None]
         errors = await _missing_topic_errors(cluster, missing) if missing else ()
@@ -175,12 +181,23 @@ async def describe_topics(
         )
         dead_letters = {name: await _describe_dead_letters(cluster, name) for name in dlq_candidates}
     if as_json:
-        print_json(describe_document(snapshot, described))
+        document = describe_document(snapshot, described)
+        document["topics"] = [topic | user_fields(users[topic["name"]]) for topic in document["topics"]]
+        print_json(document)
     else:
-        _print_descriptions(snapshot, described, dead_letters)
+        _print_descriptions(snapshot, described, dead_letters, users)
     for message in errors:
         print_error(message)
     return ExitCode.REFUSED if missing and not if_exists else ExitCode.DONE
+
+
+async def _find_users(
+    cluster: OpenCluster, target: ConnectionConfig, snapshot: ClusterSnapshot, topics: Sequence[Topic]
+) -> Mapping[str, TopicUsers]:
+    # Imported lazily, because `topic list` does not need the modules that read groups.
+    from ktui.adapters._topic_users.quick import find_topic_users
+
+    return await find_topic_users(cluster.pool, target, snapshot, topics)
 
 
 async def _missing_topic_errors(cluster: OpenCluster, missing: Sequence[str]) -> list[str]:
@@ -213,13 +230,17 @@ def _print_descriptions(
     snapshot: ClusterSnapshot,
     described: Iterable[tuple[Topic, TopicDetails]],
     dead_letters: Mapping[str, str | None],
+    users: Mapping[str, TopicUsers],
 ) -> None:
-    """Print each topic's details and any dead-letter hint, followed by the read failures."""
+    """Print each topic's details, its users and any dead-letter hint, followed by the read failures."""
     faults = list(snapshot.faults)
     for topic, details in described:
         print_lines(describe_lines(snapshot, topic, details, is_coloured=supports_colour()))
+        print_lines(user_lines(users[topic.name]))
         if description := dead_letters.get(topic.name):
             command = join_ktui_args(("dlq", "causes", Positional(topic.name)))
             print_lines((f"  contains {description} (see {safe(command)})",))
         faults += details.faults
+    for note in gap_notes(users.values()):
+        print_note(note)
     _print_caveats(snapshot, faults)

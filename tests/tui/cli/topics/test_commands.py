@@ -6,6 +6,7 @@ import os
 import shlex
 import subprocess
 import sys
+from collections import defaultdict
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
@@ -15,6 +16,8 @@ from unittest.mock import AsyncMock
 import click
 import pytest
 
+from ktui.adapters._topic_users import quick
+from ktui.adapters._topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.topic_spec import CreateTopic, DeleteTopic
@@ -86,6 +89,7 @@ class FakeCluster:
 class Stage:
     admin: FakeAdmin = field(default_factory=FakeAdmin)
     target: ConnectionConfig = field(default_factory=ConnectionConfig)
+    users: dict[str, TopicUsers] = field(default_factory=lambda: defaultdict(TopicUsers))
 
 
 @pytest.fixture
@@ -102,6 +106,7 @@ def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
 
     for module in (run_change, topic_changing, topic_reading):
         monkeypatch.setattr(module, "open_cluster", open_cluster)
+    monkeypatch.setattr(quick, "find_topic_users", AsyncMock(return_value=made.users))
     return made
 
 
@@ -230,6 +235,33 @@ async def test_describe_for_people_lets_nothing_through_to_the_terminal(
     assert "a.secret=(hidden)" in captured.out
     assert "\x1b" not in captured.out + captured.err
     assert r"Topic no\x1b[2Jpe does not exist" in captured.err
+
+
+async def test_describe_names_the_users_and_keeps_failed_checks_off_standard_output(
+    stage: Stage, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(topic_reading, "fetch_details_of_topics", fake_details)
+    gaps = (Gap(Check.SCHEMA_REGISTRY, "refused"),)
+    owner = TopicUser(UserKind.STREAMS, Role.OWNER, "app\x1b", "the topic's name", True, "changelog")
+    stage.users |= {"orders": TopicUsers((owner,), gaps), "short": TopicUsers((), gaps)}
+    assert await describe_topics(stage.target, ["orders", "short"], as_json=False) == 0
+    text, notes = capsys.readouterr()
+    assert text.count(r"owned by Kafka Streams application app\x1b (changelog, a guess)") == 1
+    assert (text.count("refused"), notes.count("Schema Registry (refused)")) == (0, 1)
+    assert await describe_topics(stage.target, ["orders"], as_json=True) == 0
+    (topic,) = json.loads(capsys.readouterr().out)["topics"]
+    assert topic["users_not_checked"] == [{"check": "schema-registry", "reason": "refused"}]
+    assert topic["users"] == [
+        {
+            "kind": "kafka-streams",
+            "role": "owner",
+            "name": "app\x1b",
+            "holds": "changelog",
+            "running": None,
+            "evidence": "the topic's name",
+            "guess": True,
+        }
+    ]
 
 
 async def create(stage: Stage, words: str) -> int:
