@@ -157,8 +157,9 @@ def problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
         if not is_listed and (node in truth.brokers or truth.has_majority()):
             yield f"{node.name} is not listed"
     catching_up = set(map(int, re.findall(r"broker (\d+) is catching up", screen)))
-    if truth.has_majority():
-        yield from _expect("brokers that are catching up", catching_up, {truth.catching_up} - {None})
+    throttled = {truth.catching_up} - {None}
+    if truth.has_majority() and not throttled <= catching_up <= throttled | truth.out_of_sync():
+        yield f"brokers that are catching up: shown {catching_up}, really {throttled}"
     current, _, _history = screen.partition("Events around that time")
     is_lost = "no active controller" in current or "ZooKeeper is not responding" in current
     yield from _expect("a lost quorum is listed", is_lost, not truth.has_majority())
@@ -176,8 +177,11 @@ def remembered_problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
 
 def exported_problems(truth: ClusterTruth, page: str) -> Iterator[str]:
     """Check that the exporter has one problem for a broker that is catching up or flapping."""
+    exported = set(re.findall(r'ktui_problem\{key="([^"]+)"', page))
     for kind, broker in (("broker-catching-up", truth.catching_up), ("broker-flapping", truth.flapping)):
-        if broker is not None and f'ktui_problem{{key="{kind}:{broker}"' not in page:
+        # Catching up is a symptom of flapping, so a broker that does both has only that problem.
+        kinds = {kind, "broker-flapping"} if broker in truth.suspects() else {kind}
+        if broker is not None and exported.isdisjoint(f"{each}:{broker}" for each in kinds):
             yield f"{kind}:{broker} is not exported"
 
 

@@ -62,11 +62,21 @@ class ClusterTruth:
         return often_down | ({self.emptied} if self.emptied and self.voters else set())
 
     def _count_drops(self, broker: NodeStatus) -> int:
-        """Count the broker's injected faults and, with ZooKeeper, the sessions that it lost without one."""
-        if self.voters:
-            return self.drops[broker.id]
-        registrations = (self._logs / f"{broker.name}.log").read_text().count("Registered broker")
-        return max(self.drops[broker.id], registrations - (broker.name not in self.faults))
+        """Count the broker's injected faults, and the sessions that it lost to a hung controller or ZooKeeper."""
+        logs = self.voters or [broker]
+        joined = f"broker {broker.id} to unfence has been granted" if self.voters else "Registered broker"
+        joins = sum((self._logs / f"{node.name}.log").read_text().count(joined) for node in logs)
+        return max(self.drops[broker.id], joins - (broker.name not in self.faults))
+
+    def out_of_sync(self) -> set[int]:
+        """Return the running brokers that Kafka's metadata lists outside an ISR.
+
+        A broker that still talks to a hung controller is fenced, and rejoins the ISR only after its requests time out.
+        """
+        lacking = (
+            each.replicas - each.adding - each.isr for each in self.partitions if each.leader is not None
+        )
+        return set().union(*lacking) & self.running(self.brokers)
 
     def intact_voters(self) -> list[NodeStatus]:
         """Return the voters that have kept their disk. With a new directory ID, a node no longer votes."""
