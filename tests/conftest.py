@@ -145,6 +145,8 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> ByCluster:
 def own_home(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Give each test an empty home; real servers keep the user's, which holds their downloads."""
     if needs_servers(request.node):
+        # Tests share clusters, and must not inherit each other's events and sort orders.
+        shutil.rmtree(Path(os.environ["XDG_STATE_HOME"], "ktui", "consoles"), ignore_errors=True)
         return
     # Not mktemp(): to find the next number it lists all the thousands that are there.
     home = Path(tempfile.mkdtemp(prefix="home-", dir=request.config.stash[own_folders]))

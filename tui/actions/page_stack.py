@@ -38,6 +38,8 @@ class PageStack:
 
     def __init__(self, first: Location) -> None:
         self._locations = [first]
+        self._previous: list[Location] = []
+        """The history as it was on the screen shown before the current one."""
 
     @property
     def here(self) -> Location:
@@ -56,23 +58,35 @@ class PageStack:
 
     def start(self, place: Location) -> None:
         """Clear the history and make `place` the only location."""
-        self._locations = [place]
+        self._move_to([place])
 
     def go(self, place: Location) -> None:
         """Push a location, unless it is already the current one."""
         if place != self.here:
-            self._locations.append(place)
+            self._move_to([*self._locations, place])
 
     def back(self) -> Location:
         """Pop the current location, unless it is the only one, and return the new current location."""
         if self.can_go_back:
-            self._locations.pop()
+            self._move_to(self._locations[:-1])
         return self.here
+
+    def _swap(self) -> bool:
+        """Return to the previous screen with its history, and return whether there is one."""
+        if self._previous:
+            self._locations, self._previous = self._previous, self._locations
+        return bool(self._previous)
+
+    def _move_to(self, locations: list[Location]) -> None:
+        if locations[-1] != self.here:
+            self._previous = self._locations
+        self._locations = locations
 
     def forget(self, place: Location) -> None:
         """Remove a location that no longer exists from the history. The first entry is always kept."""
-        self._locations[1:] = [
-            visited
-            for visited in self._locations[1:]
-            if (visited.screen, visited.subject) != (place.screen, place.subject)
-        ]
+        for history in (self._locations, self._previous):
+            history[1:] = [
+                visited
+                for visited in history[1:]
+                if (visited.screen, visited.subject) != (place.screen, place.subject)
+            ]

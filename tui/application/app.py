@@ -27,6 +27,7 @@ from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.application import startup_preview
+from ktui.tui.application._saved_commands import navigation_text
 from ktui.tui.application.availability import disabled_reason
 from ktui.tui.application.bindings import bindings, palette_entries
 from ktui.tui.application.browser_tab import BrowserTab
@@ -189,6 +190,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if self._heartbeat is not None:
             self._heartbeat.stop()
         self.state.past_traffic.stop()
+        self.state._memory.close()
         if not self.wants_another_cluster:  # The cluster list keeps using the feed.
             self.state.feed.stop(0)
 
@@ -304,6 +306,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self._apply_pending_state()
         if not self._is_leaving:  # Otherwise the next screen or the exit reports them.
             self._show_interruptions(take_interruptions())
+        if self.state._memory.poll():
+            self.command_bar._prepend_history(self.state._memory.commands)
+            self.show_all()
         has_lock_changed = self.state.settings.may_change is not self._may_change
         if has_lock_changed:
             self.show_keys()
@@ -526,7 +531,10 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
     async def _handle_command_entered(self, event: CommandBar.CommandEntered) -> None:
         """Parse and run the typed command, and show an error if it is rejected."""
         try:
-            await self.dispatch.run_typed(parse(event.text, self.state.newest))
+            entered = parse(event.text, self.state.newest)
+            await self.dispatch.run_typed(entered)
+            if (text := navigation_text(entered)) is not None:
+                self.state._memory.note_command(text)
         except CommandError as error:
             self.refuse(str(error))
         self.show_keys()

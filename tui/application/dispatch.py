@@ -110,11 +110,13 @@ class CommandDispatcher:
         self._handlers: dict[str, Callable[[], Awaitable[None] | None]] = {
             "open": lambda: host.simulate_key("enter"),
             "back": self._back,
+            "last-screen": self._show_last_screen,
             "quit": self._quit,
             "filter": host.open_filter,
             "command": lambda: self._open_command_bar(""),
             "help": host.show_help,
             "clusters": host._switch_cluster,
+            "repaint": lambda: getattr(host, "_repaint", host.show_all)(),
             "suspend": host.action_suspend_process,
             "pause": self._toggle_pause,
             "utc": self._toggle_utc,
@@ -323,6 +325,13 @@ class CommandDispatcher:
             self._host.show_keys()
         elif self._host.page_stack.can_go_back:
             await self._host.show_place(self._host.page_stack.back())
+
+    async def _show_last_screen(self) -> None:
+        """Switch to the screen that was shown before this one, as it was left."""
+        if self._host.page_stack._swap():
+            await self._host.show_place(self._host.page_stack.here)
+        else:
+            self._host.remark("No other screen has been opened yet.")
 
     async def _quit(self) -> None:
         """Go back if possible. Otherwise, leave a nested replay or exit the application."""

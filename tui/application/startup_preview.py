@@ -6,7 +6,6 @@ preview uses the same layout as the console that replaces it.
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
@@ -17,6 +16,7 @@ from ktui.tui.cells.rates import IN_TABLES, RateRenderer
 from ktui.tui.problems.verdict import health_verdict
 from ktui.tui.text.header import HeaderContext, age_line, header_segments
 from ktui.tui.tty import terminal
+from ktui.tui.tty._size import terminal_size
 from ktui.tui.tty.charset import Charset
 from ktui.tui.tty.splash import draw
 from ktui.tui.views.topics.rows import (
@@ -110,9 +110,7 @@ def create_startup_preview(
 
     Return None in a browser, or if the terminal is too small or cannot display Unicode symbols.
     """
-    try:
-        size = os.get_terminal_size(2)
-    except OSError:
+    if (size := terminal_size()) is None:
         return None
     is_large_enough = size.columns >= MIN_TERMINAL_SIZE[0] and size.lines >= MIN_TERMINAL_SIZE[1]
     if terminal.is_served() or charset is not Charset.UNICODE or not is_large_enough:

@@ -186,6 +186,7 @@ def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: W
         schema_files=target.schema_files,
         decoder_commands=target.decoder_commands,
         backfills=target.backfills,
+        remembers=not terminal.is_served(),  # A browser's visitors must not share a history.
         via=target.via,
         look=resolve_appearance(config),
     )

@@ -24,6 +24,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.live.advice import with_advice
 from ktui.tui.text.sanitise import safe
+from ktui.tui.tty._installation import REPLACED_MESSAGE, was_replaced
 
 _SIGNAL_EXIT_BASE: Final = 128
 
@@ -116,10 +117,13 @@ def _with_suggestion(error: AdapterError) -> str:
 def report_internal_error(error: Exception) -> ExitCode:
     """Write a crash report for an unexpected error, print a short notice and return the exit code.
 
-    A full disk is not a bug, so it gets only an error message.
+    A full disk and an upgrade under the running process are not bugs, so they get only an error message.
     """
     if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
         print_error(f"cannot write the output: {error.strerror}")
+        return ExitCode.NO_CONNECTION
+    if was_replaced():
+        print_error(REPLACED_MESSAGE)
         return ExitCode.NO_CONNECTION
     from ktui.tui.tty.crash import report_crash
 

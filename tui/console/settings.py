@@ -77,6 +77,8 @@ class ConsoleSettings:
     """The programs that decode the records of some topics."""
     backfills: bool = False
     """Whether the console fills in the last minutes of its charts and sparklines when it opens."""
+    remembers: bool = False
+    """Whether events, sort orders and navigation commands are saved for the next start."""
 
     @property
     def may_change(self) -> bool:

@@ -8,6 +8,7 @@ from datetime import tzinfo
 from functools import cached_property
 from uuid import UUID
 
+from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.connectors.model import ConnectorsSnapshot
 from ktui.adapters.groups.snapshot import GroupsSnapshot
@@ -20,6 +21,7 @@ from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.rates import RateRenderer, shared_scale_max
+from ktui.tui.console._saved.memory import ConsoleMemory
 from ktui.tui.console.feed import FeedPort, PlayerPort, RecordSource
 from ktui.tui.console.past_traffic import PastTrafficSource
 from ktui.tui.console.recordings import OpenedRecording
@@ -81,6 +83,8 @@ class ConsoleState:
         self._snoozed = SnoozedProblems(
             default_snooze_path() if player is None and not is_served() else None, clock
         )
+        remembers = settings.remembers and player is None
+        self._memory = ConsoleMemory(default_state_folder() / "consoles" if remembers else None, clock)
         self._clock = clock if player is None else player.clock
         self.monotonic = monotonic
         self._paused_at: float | None = None
@@ -89,6 +93,7 @@ class ConsoleState:
     def take(self, picture: ClusterState) -> bool:
         """Store a new cluster state, and return whether it is displayed, which it is unless the screen is paused."""
         self._newest = picture
+        self._memory.follow(picture)
         self.past_traffic.backfill_if_due(picture, self.clock_ms())
         if self.is_paused:
             return False
@@ -125,7 +130,7 @@ class ConsoleState:
 
     @property
     def timeline(self) -> TimelineSnapshot:
-        return self._shown.timeline
+        return self._memory.timeline(self._shown.timeline)
 
     @property
     def connectors(self) -> ConnectorsSnapshot:

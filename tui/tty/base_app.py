@@ -8,10 +8,13 @@ from contextlib import contextmanager
 from selectors import DefaultSelector, SelectorKey
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
+from textual import events
 from textual.app import App
 from textual.driver import Driver
 
 from ktui.adapters.common.ui_priority import ScreenPriority
+from ktui.tui.tty._keypad import as_main_key
+from ktui.tui.tty._size import ignore_size_variables
 from ktui.widgets.output.ordered_keys import OrderedKeysApp
 
 if TYPE_CHECKING:
@@ -35,8 +38,21 @@ class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
         self, *, screen_priority: ScreenPriority | None = None, ansi_color: bool | None = None
     ) -> None:
         """Set up the application. Background work that shares `screen_priority` pauses while the UI is busy."""
+        ignore_size_variables()
         super().__init__(ansi_color=ansi_color)
         self.screen_priority = screen_priority or ScreenPriority()
+
+    async def on_event(self, event: events.Event) -> None:
+        """Translate keypad keys, and repaint on ctrl+l whichever widget or dialog has the focus."""
+        if isinstance(event, events.Key) and not event.is_forwarded:
+            event = as_main_key(event)
+            if event.key == "ctrl+l":
+                self._repaint()
+        await super().on_event(event)
+
+    def _repaint(self) -> None:
+        """Send the whole screen again, to erase what another program has written to the terminal."""
+        getattr(self, "_redraw_screen", self.refresh)()
 
     def run(self, **options: Any) -> Result | None:
         """Run the application on an event loop that takes priority over long computations on other threads."""

@@ -18,6 +18,7 @@ from textual.app import App
 from textual.drivers.linux_driver import LinuxDriver
 
 from ktui.tui.tty import terminal
+from ktui.tui.tty._size import terminal_size
 
 FINAL_READ_TIMEOUT_S: Final = 0.1
 """The time to wait for the terminal's last input at shutdown."""
@@ -60,6 +61,11 @@ class BlockingInputDriver(LinuxDriver):
         self._report_error: Callable[[Exception], object] = partial(app.call_later, _reraise)
         if hasattr(self, "exit_event"):
             self.exit_event: _SelectableEvent = _SelectableEvent()
+
+    def _get_terminal_size(self) -> tuple[int, int]:
+        """Return the size of the terminal that is drawn on. Textual asks standard output, which may be a pipe."""
+        size = terminal_size()
+        return super()._get_terminal_size() if size is None else (size.columns, size.lines)
 
     def run_input_thread(self) -> None:
         """Read terminal input until shutdown. An error here ends the application like any internal error."""

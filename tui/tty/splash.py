@@ -15,6 +15,7 @@ from typing import Final
 
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
+from ktui.tui.tty._size import terminal_size
 from ktui.tui.tty.charset import Charset
 
 _draw_lock: Final = threading.Lock()
@@ -64,10 +65,7 @@ def _stop_drawing() -> None:
 
 def _render_frame(name: str, status: str, charset: Charset) -> bytes:
     """Return the bytes that switch to the alternate screen and draw the header as the console would."""
-    try:
-        columns = os.get_terminal_size(2).columns
-    except OSError:
-        columns = 80
+    columns = 80 if (size := terminal_size()) is None else size.columns
     encoding = "ascii" if charset is Charset.ASCII else sys.stderr.encoding or "ascii"
     has_symbols = charset is Charset.UNICODE and _can_encode(encoding, "…")
     head = f"{safe(name)}  {status if has_symbols else status.replace('…', '~')}"[:columns]

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ktui.tui.tty import terminal
+from ktui.tui.tty._installation import REPLACED_MESSAGE, was_replaced
 
 log = logging.getLogger("ktui")
 
@@ -18,6 +19,8 @@ Notifier = Callable[[str], None]
 def log_unexpected_error(error: BaseException, where: str) -> str:
     """Log an unexpected error and return the message to show to the user."""
     log.error("unexpected error in %s", where, exc_info=error)
+    if was_replaced():
+        return REPLACED_MESSAGE
     return f"Unexpected {type(error).__name__} in {where}. See the log for details. The console is still running."
 
 

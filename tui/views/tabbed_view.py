@@ -52,6 +52,10 @@ class TabbedView(TableScreen):
     def active_table(self) -> BigTable:
         return self.table
 
+    @property
+    def _saved_table_name(self) -> str | None:
+        return None if self._location is None else f"{self._location.screen}/{self.tab}"
+
     def set_subject(self, subject: str) -> None:
         """Switch to another resource, and reset the active tab, the filter and all tables."""
         self.subject, self.tab, self.name_filter = subject, next(iter(self.tables)), NameFilter()

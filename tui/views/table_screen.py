@@ -9,6 +9,7 @@ from typing import Final
 from textual import on
 
 from ktui.tui.actions.command import CommandError
+from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Resource
 from ktui.tui.cells.row_order import CellSort, RowCriteria, starts_descending
 from ktui.tui.console.state import ConsoleState
@@ -44,6 +45,7 @@ class TableScreen(View):
         self._changes_done = state.changes_done
         self._listed_marks: tuple[object, frozenset[Hashable]] = (None, frozenset())
         """The marks that are among the listed rows, after the rows and marks that they were computed from."""
+        self._location: Location | None = None
 
     @property
     def active_table(self) -> BigTable:
@@ -62,7 +64,12 @@ class TableScreen(View):
         """Fill the active table again, because the user has changed which rows to show or their order."""
         self.update_view()
 
+    def show_location(self, place: Location) -> None:
+        self._location = place
+        super().show_location(place)
+
     def update_view(self) -> None:
+        self._restore_sort()
         self.active_table.sort = self.effective_sort
         super().update_view()
 
@@ -198,8 +205,24 @@ class TableScreen(View):
     def _set_cell_sort(self, sort: tuple[str, bool] | None) -> None:
         self.arranger.sort = sort
         self.active_table.stay_on_top()
+        if (table := self._saved_table_name) is not None:
+            self.state._memory.note_sort(table, self.effective_sort)
         self.redraw_rows()
         self.post_message(OthersInSight())
+
+    @property
+    def _saved_table_name(self) -> str | None:
+        """Return the name that the sort order is remembered by, or None if the location dictates the order."""
+        place = self._location
+        if place is None or place.aspect is not None:
+            return None
+        return place.screen if place.subject is None else f"{place.screen}/one"
+
+    def _restore_sort(self) -> None:
+        """Apply the order that the table had in an earlier run, if its column still exists."""
+        sort = self.state._memory.sort_to_restore(self._saved_table_name or "")
+        if sort is not None and any(column.key == sort[0] for column in self.sortable_columns()):
+            self.sort_by(*sort)
 
     def _sort_by_next_column(self) -> None:
         """Sort by the next visible column. After the last one, return to the default order or to the first column."""

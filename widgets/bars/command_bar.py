@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import ClassVar
 
 from textual import on
@@ -136,6 +136,12 @@ class CommandBar(PromptBar):
         shown = self._completions[:MAX_LISTED_COMPLETIONS]
         more = " …" if len(self._completions) > len(shown) else ""
         self.set_note(line(TextRun("  ".join(shown) + more, Tone.MUTED)) if shown else ())
+
+    def _prepend_history(self, commands: Iterable[str]) -> None:
+        """Insert commands, oldest first, before those that were entered here."""
+        earlier = [command for command in commands if command not in self._history]
+        self._history[:0] = earlier
+        self._history_index += len(earlier)
 
     def _add_to_history(self, command: str) -> None:
         """Append a command to the history, dropping any duplicate and the oldest entries."""

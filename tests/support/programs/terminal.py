@@ -226,6 +226,11 @@ class Terminal:
 
     # -- the process -------------------------------------------------------------------------------------------------
 
+    def broadcast(self, text: str) -> None:
+        """Write to the screen behind the program's back, as wall does."""
+        with self._changed:
+            self._emulator.feed(text.encode())
+
     def signal(self, number: int) -> None:
         """Signal the program itself."""
         if self.poll() is None:

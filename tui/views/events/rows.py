@@ -18,6 +18,7 @@ from ktui.adapters.timeline.milestones import with_milestones
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.tui.cells.values import time_cell
+from ktui.tui.console._saved.history import TimelineWithHistory
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import (
@@ -299,7 +300,9 @@ def title_line(view: TimelineSnapshot, times: TimeFormatter, now: float, about: 
     name = TextRun(f"Events{about}", Tone.TITLE)
     if view.since is None:
         return (name, TextRun("  not loaded", Tone.MUTED))
-    changes = TextRun(f"  {counted(view.kept, 'change')} since {times.short(view.since, now)}", Tone.MUTED)
+    earlier = f", {number(view.earlier)} earlier" if isinstance(view, TimelineWithHistory) else ""
+    since = times.short(view.since, now)
+    changes = TextRun(f"  {counted(view.kept, 'change')} since {since}{earlier}", Tone.MUTED)
     if not view.dropped:
         return (name, changes)
     return (name, changes, TextRun(f"  {number(view.dropped)} older events dropped", Tone.WARN))

@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.console._saved.history import TimelineWithHistory
 from ktui.tui.text.events import (
     OBSERVED,
     describe_consequences,
@@ -42,6 +43,8 @@ def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the Events panel from the `rows` most recent events."""
     events = sorted(_recent_events(facts, rows), key=lambda event: -int(event.sort_at))[:rows]
     since = facts.timeline.since
+    if since is not None and events and isinstance(facts.timeline, TimelineWithHistory):
+        since = min(since, events[-1].at)
     notes = () if since is None else (TextRun(f"since {facts.times.short(since, facts.now)}", Tone.MUTED),)
     longest = max((text_width(event.what.text) for event in events if event.then), default=0)
     shown = [

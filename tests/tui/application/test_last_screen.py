@@ -1,0 +1,24 @@
+from __future__ import annotations
+
+from tests.tui.builders import small
+from tests.tui.harness import console
+
+
+async def test_minus_switches_between_two_screens_and_keeps_their_history():
+    async with console(small()) as running:
+        await running.press("3", "enter")
+        topic = running.app.page_stack.here
+        await running.press("2", "minus")
+        assert running.app.page_stack.here == topic
+        await running.press("minus")
+        assert running.app.page_stack.here.screen == "brokers"
+        await running.press("minus", "escape")
+        assert running.app.page_stack.here.screen == "topics"
+
+
+async def test_minus_on_the_first_screen_stays_there():
+    async with console(small()) as running:
+        first = running.app.page_stack.here
+        await running.press("minus")
+        assert running.app.page_stack.here == first
+        assert "No other screen" in running.text

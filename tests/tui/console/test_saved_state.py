@@ -1,0 +1,183 @@
+from __future__ import annotations
+
+import json
+import shutil
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.changes.audit import default_state_folder
+from ktui.adapters.timeline.kinds import EventKind
+from ktui.tui.console._saved import store
+from ktui.tui.console._saved.history import MAX_AGE_S, Gap, join_runs
+from ktui.tui.console._saved.run_file import MAX_GROUPS, Run, decode_run, encode_run
+from ktui.tui.console._saved.store import RunStore
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
+from tests.tui.builders import NOW, small
+from tests.tui.harness import console
+
+FORMAT_1 = Path(__file__).with_name("saved-run-format-1.json")
+HOUR = 3600
+
+
+def cluster(started_at, *, loses_broker=False):
+    scripted = ScriptedCluster()
+    scripted.now = started_at
+    scripted.load(topic("orders"))
+    if loses_broker:
+        scripted.wait(10)
+        scripted.tell(scripted.brokers(1, 3))
+        scripted.tell(scripted.topics(without(topic("orders"), 2)))
+    return scripted
+
+
+def run_that_created(name, started_at, saved_at, *, created_at=None, has_ended=True):
+    scripted = cluster(started_at)
+    scripted.now = created_at or started_at + 1
+    scripted.tell(scripted.topics(topic(name)))
+    return Run(started_at, saved_at, has_ended, scripted.reducer.timeline.view.stories)
+
+
+def summary(groups):
+    return [group.head.detail if isinstance(group, Gap) else group.entry(0).topic for group in groups]
+
+
+def saved_files():
+    return sorted((default_state_folder() / "consoles").glob("*/*.json"))
+
+
+@asynccontextmanager
+async def started(after_s=0, *, snapshot=None, loses_broker=False):
+    """Start a console at `NOW + after_s`, and wait until it has loaded the earlier runs."""
+    async with console(snapshot or small(), size=(120, 30), remembers=True) as running:
+        running.feed.clocks.passed += after_s
+        running.feed.give(timeline=cluster(NOW + after_s, loses_broker=loses_broker).reducer.timeline.view)
+        await running.until(lambda: running.app.state._memory._loading is not None)
+        running.app.state._memory._loading.result()
+        await running.pass_time(60)
+        yield running
+
+
+async def test_events_survive_a_restart_with_a_gap_for_the_time_between():
+    async with started(loses_broker=True):
+        pass
+    async with started(HOUR + 60) as running:
+        await running.press("7")
+        assert "1h" in running.line_with("ktui was not running")
+        assert "1 leader moved, 3 ISR shrinks" in running.line_with("broker 2 left")
+        assert "ongoing" not in running.text
+        assert "0 changes since" in running.line_with("5 earlier")
+
+
+async def test_another_cluster_has_its_own_events():
+    async with started(loses_broker=True):
+        pass
+    async with started(HOUR, snapshot=replace(small(), cluster_id="../other")) as running:
+        await running.press("7")
+        assert "broker 2 left" not in running.text
+    assert len({path.parent for path in saved_files()}) == 2
+
+
+async def test_the_sort_order_and_navigation_commands_survive_a_restart():
+    async with started() as running:
+        await running.command("topics")
+        default = running.app.pages.view.effective_sort
+        await running.press("s", "s")
+        chosen = running.app.pages.view.effective_sort
+        assert chosen != default
+        await running.command("brokers")
+    async with started(HOUR) as running:
+        await running.press("colon", "up", "enter")
+        assert running.app.page_stack.here.screen == "brokers"
+        await running.press("3")
+        assert running.app.pages.view.effective_sort == chosen
+
+
+async def test_search_terms_are_never_saved():
+    async with started() as running:
+        for command in ("topics s3cret", "events s3cret", "filter s3cret", "tail orders s3cret"):
+            await running.command(command)
+    (path,) = saved_files()
+    assert "topics" in json.loads(path.read_bytes())["commands"]
+    assert b"s3cret" not in path.read_bytes()
+    assert path.stat().st_mode & 0o077 == 0
+
+
+@pytest.mark.parametrize(
+    "damage",
+    [
+        lambda data: data[: len(data) // 2],
+        lambda data: b"\xff\x00",
+        lambda data: b"[]",
+        lambda data: data.replace(b'"format":1', b'"format":2'),
+        lambda data: data.replace(b'"seen_at":', b'"seen_at":-'),
+        lambda data: data.replace(b'"kind":"', b'"kind":"x'),
+    ],
+)
+def test_a_damaged_file_costs_only_its_own_run(tmp_path, damage):
+    RunStore(tmp_path, "id").save(run_that_created("lost", NOW, NOW + 10))
+    (path,) = tmp_path.glob("*/*.json")
+    path.write_bytes(damage(path.read_bytes()))
+    RunStore(tmp_path, "id").save(run_that_created("kept", NOW + 20, NOW + 30))
+    (run,) = RunStore(tmp_path, "id").load()
+    assert summary(run.groups) == ["kept"]
+
+
+async def test_the_console_works_where_nothing_can_be_saved():
+    # A file in the directory's place fails for root too, unlike a permission.
+    default_state_folder().mkdir(parents=True, exist_ok=True)
+    (default_state_folder() / "consoles").touch()
+    async with started(loses_broker=True) as running:
+        await running.press("7")
+        assert "broker 2 left" in running.text
+        assert not running.app._notifications
+    assert running.app.state._memory._saving.exception() is None
+
+
+def test_two_consoles_at_once_list_each_event_once(tmp_path):
+    first, second = RunStore(tmp_path, "id"), RunStore(tmp_path, "id")
+    shared = run_that_created("seen-by-both", NOW + 50, NOW + 200, created_at=NOW + 60)
+    early = run_that_created("seen-by-one", NOW, NOW + 100)
+    first.save(replace(early, groups=(*early.groups, *shared.groups)))
+    second.save(shared)
+    history = join_runs(RunStore(tmp_path, "id").load(), NOW + 500)
+    assert summary(history) == ["seen-by-one", "seen-by-both", "ktui was not running for 5m"]
+
+
+def test_a_console_that_was_killed_leaves_a_gap_that_does_not_claim_why():
+    killed = run_that_created("a", NOW, NOW + 100, has_ended=False)
+    assert summary(join_runs([killed], NOW + 400)) == ["a", "no events were saved for 5m"]
+
+
+def test_old_events_expire():
+    assert join_runs([run_that_created("a", NOW, NOW + 10)], NOW + MAX_AGE_S + 60) == ()
+
+
+def test_a_run_keeps_only_its_newest_events():
+    scripted = cluster(NOW)
+    for number in range(MAX_GROUPS + 5):
+        scripted.wait(60)
+        scripted.tell(scripted.topics(topic(f"t{number}")))
+    run = decode_run(encode_run(Run(NOW, scripted.now, True, scripted.reducer.timeline.view.stories)))
+    assert summary(run.groups) == [f"t{number}" for number in range(5, MAX_GROUPS + 5)]
+
+
+def test_files_past_the_size_limit_are_deleted(tmp_path, monkeypatch):
+    run = run_that_created("a", NOW, NOW + 10)
+    monkeypatch.setattr(store, "MAX_BYTES", 3 * len(encode_run(run)))
+    for _ in range(5):
+        RunStore(tmp_path, "id").save(run)
+    assert len(RunStore(tmp_path, "id").load()) == len(list(tmp_path.glob("*/*"))) == 3
+
+
+def test_a_file_in_format_1_opens_whole(tmp_path):
+    RunStore(tmp_path, "id").save(Run(NOW, NOW))
+    (path,) = tmp_path.glob("*/*.json")
+    shutil.copy(FORMAT_1, path)
+    (run,) = RunStore(tmp_path, "id").load()
+    (group,) = run.groups
+    assert (group.head.kind, group.head.broker, group.size) == (EventKind.BROKER_LEFT, 2, 5)
+    assert (run.sorts["topics"].sort, list(run.commands)) == (("partitions", True), ["brokers"])
+    assert json.loads(encode_run(run)) == json.loads(FORMAT_1.read_bytes())

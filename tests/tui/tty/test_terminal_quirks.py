@@ -1,0 +1,54 @@
+from __future__ import annotations
+
+import os
+import sys
+
+import pytest
+
+from ktui.tui.tty import _installation
+from ktui.tui.tty.unexpected_errors import log_unexpected_error
+from tests.support.programs.terminal import ROOT, Terminal
+
+
+def started(**variables):
+    environment = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", **variables}
+    return Terminal(
+        (sys.executable, "-m", "tests.tui.scripted_console"), columns=100, rows=30, env=environment
+    )
+
+
+def test_ctrl_l_erases_a_broadcast_message():
+    with started() as terminal:
+        terminal.wait_for("Topics  4")
+        terminal.broadcast("\x1b[15;1HBroadcast message from root")
+        assert terminal.shows("Broadcast")
+        terminal.press("ctrl+l")
+        terminal.wait_gone("Broadcast")
+        terminal.wait_for("Topics  4")
+
+
+def test_stale_size_variables_are_ignored():
+    with started(COLUMNS="200", LINES="60") as terminal:
+        terminal.wait_for(lambda lines: "q quit" in lines[29] and "Topics  4" in lines[2])
+        terminal.resize(90, 25)
+        terminal.wait_for(lambda lines: "q quit" in lines[24] and "Topics  4" in lines[2])
+
+
+def test_the_keypad_opens_and_fills_the_filter():
+    slash, minus = b"\x1b[57410u", b"\x1b[57412u"
+    with started() as terminal:
+        terminal.wait_for("Topics  4")
+        terminal.send(slash + b"x" + minus + b"y")
+        terminal.wait_for("x-y")
+
+
+@pytest.mark.parametrize("is_upgraded", [False, True])
+def test_an_error_after_an_upgrade_asks_for_a_restart(tmp_path, monkeypatch, is_upgraded):
+    module = tmp_path / "module.py"
+    module.touch()
+    monkeypatch.setattr(_installation, "_PATH", str(module))
+    monkeypatch.setattr(_installation, "_IDENTITY_AT_START", _installation._identity())
+    if is_upgraded:
+        os.utime(module, (1, 1))
+    message = log_unexpected_error(ModuleNotFoundError("ktui.tui.views.tail"), "a screen")
+    assert (message == _installation.REPLACED_MESSAGE) is is_upgraded
