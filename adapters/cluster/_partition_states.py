@@ -6,12 +6,14 @@ the topic is being deleted, the partition is stalled (`problems/stalls.py`) or t
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from dataclasses import replace
 from enum import StrEnum
 from typing import NamedTuple
 
 from ktui.adapters.cluster.health import PartitionClass, PartitionHealth, _is_isr_short
-from ktui.adapters.cluster.model import REASSIGNMENTS, ClusterSnapshot
-from ktui.adapters.cluster.partitions import Column, Partition, column
+from ktui.adapters.cluster.model import REASSIGNMENTS, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, Partition, column, partitions
 from ktui.adapters.cluster.problems.replica_deficits import UNWRITABLE_CLASSES
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, _table_to_classify
@@ -56,6 +58,17 @@ def partition_state(topic: Topic, partition: Partition, stalls: Stalls | None) -
     if not partition.replicas:
         return State.ISR_UNKNOWN
     return State.REASSIGNING if partition.index in topic.moving else State.OK
+
+
+def described_partitions(topic: Topic, snapshot: ClusterSnapshot) -> Iterator[Partition]:
+    """Yield a topic's partitions, with the replicas on missing brokers offline even if no controller says so."""
+    missing = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING}
+    for row in partitions(topic.table):
+        if row.offline is None or missing.isdisjoint(row.replicas):
+            yield row
+        else:
+            offline = missing.union(row.offline)
+            yield replace(row, offline=tuple(broker for broker in row.replicas if broker in offline))
 
 
 def stalled_state(stalls: Stalls) -> State:

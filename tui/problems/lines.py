@@ -116,7 +116,9 @@ def next_step_line(
         )
     steps = recovery_steps(among)
     listed = [each for step in steps for each in step]
-    if problem in listed or (steps and problem.kind is ProblemKind.NO_CONTROLLER):
+    # A broker that still talks to a hung controller cannot rejoin an ISR, so that node comes first.
+    is_stuck = problem.kind is ProblemKind.BROKER_CATCHING_UP and problem.next is SuggestedAction.LOOK
+    if problem in listed or (steps and (is_stuck or problem.kind is ProblemKind.NO_CONTROLLER)):
         base = (base[0], TextRun(describe_recovery(steps, width - cell_width(base[:1]))))
     if (
         problem.next is not SuggestedAction.START

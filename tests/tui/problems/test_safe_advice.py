@@ -24,6 +24,7 @@ from ktui.tui.cli.watch.output import alert_annotations
 from ktui.tui.problems.descriptions import shell_step
 from ktui.tui.problems.lines import next_step_line
 from ktui.widgets.text.cells import plain
+from tests.support.broker_faults import with_isr
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 
@@ -43,6 +44,15 @@ def test_the_last_in_sync_replica_is_started_before_a_stale_one() -> None:
     assert "unclean leader election" in alert_annotations(None, stale)["description"]
     assert plain(next_step_line(stale, snapshot, lambda _: "E", 200)) == "Next: start broker 3 first"
     assert in_sync.reason is None
+
+
+def test_a_node_that_is_down_comes_before_a_broker_that_cannot_catch_up() -> None:
+    lagging = [with_isr(name, (1, 2), min_isr=3) for name in ("a", "b")]
+    brokers = (broker(1), broker(2), broker(3), broker(4, BrokerState.MISSING))
+    snapshot = kraft([*lagging, topic("c", [partition(0, (1, 2, 4), (1, 2))])], brokers=brokers)
+    found = problems(snapshot)
+    line = next_step_line(found["broker-catching-up:3"], snapshot, lambda _: "E", 200, list(found.values()))
+    assert plain(line) == "Next: start broker 4"
 
 
 def test_two_brokers_are_not_told_to_wait_for_each_other() -> None:

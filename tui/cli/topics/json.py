@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ktui.adapters.client.requests.config_values import ConfigValue
-from ktui.adapters.cluster._partition_states import partition_state, summarize_topic
+from ktui.adapters.cluster._partition_states import described_partitions, partition_state, summarize_topic
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.cluster.problems.stalls import Stalls
@@ -44,7 +44,7 @@ def describe_document(snapshot: ClusterSnapshot, described: Iterable[tuple[Topic
         document = topic_document(snapshot, topic)
         document["partitions"] = [
             {**partition_document(row, details), "state": str(partition_state(topic, row, stalls))}
-            for row in partitions(topic.table)
+            for row in described_partitions(topic, snapshot)
         ]
         document["configs"] = (
             None if details.configs is None else [config_document(value) for value in details.configs]

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
+from ktui.adapters.cluster._partition_states import described_partitions
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.polling.topic_details import TopicDetails
@@ -101,7 +102,9 @@ def describe_lines(
         f"  RF {number(topic.replication_factor)}  min ISR {number(topic.settings.min_isr)}"
         f"  {'local size' if is_tiered else 'size'} {size_text}  {_health_label(topic, snapshot, stalls).text}"
     )
-    described = [(row, partition_state_text(topic, row, stalls)) for row in partitions(topic.table)]
+    described = [
+        (row, partition_state_text(topic, row, stalls)) for row in described_partitions(topic, snapshot)
+    ]
     rows = [_partition_row(row, details, state.text) for row, state in described]
     tones = [state.tone for _, state in described]
     right = ("PARTITION", "LEADER", "EPOCH", "EARLIEST", "LATEST")

@@ -43,6 +43,7 @@ async def test_lists_and_descriptions_find_the_offline_partitions_of_status(
     await describe_topics(target, [name], as_json=True)
     (described,) = json.loads(capsys.readouterr().out)["topics"]
     assert (described["health"], described["partitions"][index]["leader"]) == ("offline", None)
+    assert described["partitions"][index]["offline_replicas"] == [2]
 
 
 async def test_a_list_says_that_the_metadata_is_frozen(
