@@ -8,9 +8,13 @@ import shutil
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing
+from dataclasses import field
 from pathlib import Path
 from typing import Final, TypeVar
 
+from ktui.adapters.backups._active_groups import active_group_notes
+from ktui.adapters.backups._file_end import FileEnd
+from ktui.adapters.backups._first_records import was_replaced
 from ktui.adapters.backups.download import Download, reject_masked
 from ktui.adapters.backups.file_format import FORMAT_VERSION, SUFFIX, Header, PartitionRange, Trailer
 from ktui.adapters.backups.file_writer import RESERVED_BYTES, BackupWriter
@@ -65,6 +69,7 @@ class BackupResult:
     file_bytes: int
     header: Header
     trailer: Trailer
+    file_end: FileEnd | None = field(default=None, repr=False, compare=False)
 
     @property
     def is_complete(self) -> bool:
@@ -151,12 +156,13 @@ async def back_up_topic(
         with closing(BackupWriter(options.path, header, reserved_bytes=reserved)) as writer:
             download = Download(reader, ranges, writer, DeadLetterMasks(options.mask_rules))
             await download.run(BandwidthLimiter(options.bytes_per_s), retry.within_s, progress)
-            await _check_same_topic(client, topic)
+            await _check_same_topic(client, reader, download)
             trailer = download.trailer(
                 [*_scope_notes(options, groups), *await _compaction_notes(reader, header)]
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
-            return BackupResult(path, await asyncio.to_thread(writer.finish, trailer, path), header, trailer)
+            file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
+            return BackupResult(path, file_bytes, header, trailer, writer.file_end)
     except OSError as error:
         raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
 
@@ -231,11 +237,14 @@ async def _read_header(
     )
 
 
-async def _check_same_topic(client: KafkaClient, topic: TopicDescription) -> None:
+async def _check_same_topic(client: KafkaClient, reader: PartitionReader, download: Download) -> None:
     """Raise AdapterError if the topic was recreated. Before Kafka 3.1, a fetch cannot name the topic's ID."""
+    topic = reader.topic
     current = await client.describe_topic(topic.name)
     if current is not None and current.id != topic.id:
         raise AdapterError(f"{topic.name} was deleted and recreated during the backup.")
+    if current is not None and topic.id is None and await was_replaced(reader, download.first_records):
+        raise AdapterError(f"{topic.name} was recreated or truncated during the backup. Back it up again.")
 
 
 def _scope_notes(options: BackupOptions, groups: TopicGroups) -> Iterator[str]:
@@ -243,6 +252,7 @@ def _scope_notes(options: BackupOptions, groups: TopicGroups) -> Iterator[str]:
         yield f"The backup starts at each partition's first record at or after {iso_utc(options.from_ms)}."
     if groups.share_groups:
         yield f"Share groups cannot be backed up: {', '.join(sorted(groups.share_groups))}."
+    yield from active_group_notes(groups.active)
 
 
 async def _compaction_notes(reader: PartitionReader, header: Header) -> list[str]:

@@ -7,6 +7,7 @@ from collections import Counter, deque
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.backups._first_records import RecordMark
 from ktui.adapters.backups.file_format import Gap, PartitionRange, Trailer
 from ktui.adapters.backups.file_writer import BackupWriter
 from ktui.adapters.backups.verification import Progress
@@ -48,6 +49,8 @@ class Download:
         self._source_bytes = [0] * len(ranges)
         self._codec_bytes: Counter[int] = Counter({0: 0})
         self._gaps: list[Gap] = []
+        self.first_records: dict[int, RecordMark] = {}
+        """The first record that was copied from each partition."""
 
     async def run(self, limiter: BandwidthLimiter, stall_s: float, progress: Progress) -> None:
         """Copy all records. Raises OSError, or AdapterError, also if nothing arrives for `stall_s`.
@@ -127,6 +130,8 @@ class Download:
             records = [record for record in chunk if start <= record.offset < end]
             for record in records if self._masks.rules else ():
                 reject_masked(self._masks, self._reader.topic.name, record.headers)
+            if records and partition not in self.first_records:
+                self.first_records[partition] = RecordMark.of(records[0])
             self._writer.write(partition, records)
             self._counts[partition] += len(records)
         self._source_bytes[partition] += batch.end - batch.start

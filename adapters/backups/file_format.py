@@ -99,7 +99,7 @@ class Gap(Struct, frozen=True):
         return f"partition {self.partition}, offsets {self.start:,} to {self.end - 1:,} ({self.reason})"
 
 
-class Trailer(Struct, frozen=True):
+class Trailer(Struct, frozen=True, omit_defaults=True):
     """The results of the backup. Lists of numbers have one entry per partition."""
 
     records: list[_Count]
@@ -109,6 +109,8 @@ class Trailer(Struct, frozen=True):
     """The codec of most of those bytes, named as in `compression.type`."""
     gaps: list[Gap]
     notes: list[str]
+    final_groups: dict[str, dict[int, _Count]] | None = None
+    """The committed offsets just before the topic was deleted, if they differ from the header's."""
 
 
 class LastLine(Struct, frozen=True):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import codecs
 import gzip
 import io
 import stat
@@ -12,6 +13,7 @@ from typing import Final, NamedTuple
 
 from msgspec import json
 
+from ktui.adapters.backups._resaved_files import with_original_line_ends
 from ktui.adapters.backups.file_format import MAX_LINE_BYTES, TRAILER_START, StoredRecord
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.formats import format_limit
@@ -63,14 +65,16 @@ def file_stamp(path: Path) -> FileStamp:
 def read_blocks(path: Path) -> Iterator[Block]:
     """Yield the first line as its own block, and then the rest. Raises ConfigError.
 
-    The same content always gives the same blocks. A file that was decompressed is accepted too.
+    The same content always gives the same blocks. A file that was decompressed, or saved by an editor, is accepted too.
     """
     try:
         with path.open("rb") as file:
             stream = gzip.GzipFile(fileobj=file) if file.peek(2).startswith(_GZIP_MAGIC) else file
-            yield Block(_complete_line(path, stream, b""), file.tell())
+            first_line = _complete_line(path, stream, b"").removeprefix(codecs.BOM_UTF8)
+            yield Block(with_original_line_ends(first_line), file.tell())
             while data := stream.read(_BLOCK_BYTES):
-                yield Block(_complete_line(path, stream, data), file.tell())
+                if lines := with_original_line_ends(_complete_line(path, stream, data)):
+                    yield Block(lines, file.tell())
     except EOFError:
         raise DamagedBackupError(path, "it is truncated") from None
     except (gzip.BadGzipFile, zlib.error) as error:

@@ -15,13 +15,12 @@ from typing import Final
 
 from msgspec import json, structs
 
+from ktui.adapters.backups._file_end import FileEnd
 from ktui.adapters.backups.file_format import (
     MAX_LINE_BYTES,
     NO_TIMESTAMP,
-    TRAILER_END,
     Binary,
     Header,
-    LastLine,
     StoredRecord,
     Trailer,
     to_stored,
@@ -51,6 +50,8 @@ class BackupWriter:
         self._checksum = hashlib.sha256()
         self._gzip = zlib.compressobj(zlib.Z_BEST_SPEED, wbits=_GZIP_BITS)
         self._reserved_bytes = reserved_bytes
+        self.file_end: FileEnd | None = None
+        """The means to replace the trailer, once the file is finished."""
         descriptor, name = tempfile.mkstemp(".partial", f"{path.name[:_MAX_NAME_LENGTH]}.", path.parent)
         self._temporary = Path(name)
         self._partial = PartialFile(self._temporary)
@@ -81,11 +82,11 @@ class BackupWriter:
 
     def finish(self, trailer: Trailer, path: Path) -> int:
         """Write the last line, give the file its name and return its size. An existing file is never replaced."""
-        line = _within_limit(self._encoder.encode(LastLine(trailer, "")), "the list of gaps") + b"\n"
-        self._buffer += line.removesuffix(TRAILER_END)
         self._flush()
-        self._file.write(self._gzip.compress(self._checksum.hexdigest().encode() + TRAILER_END))
-        self._file.write(self._gzip.flush())
+        # The compressor must hold back no records, so that replacing the trailer never rewrites any.
+        self._file.write(self._gzip.flush(zlib.Z_SYNC_FLUSH))
+        self.file_end = FileEnd(self._file.tell(), self._gzip, self._checksum)
+        self._file.write(self.file_end.encode(trailer))
         self._file.flush()
         os.fsync(self._file.fileno())
         size = self._file.tell()

@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
@@ -17,6 +18,8 @@ from ktui.adapters.groups.model import GroupType
 from ktui.adapters.groups.reading import GROUPS_PER_REQUEST, batches, fetch_group_offsets
 from ktui.adapters.groups.requests.list_groups import list_groups
 
+_IDLE_STATES: Final = (None, "Empty", "Dead")
+
 
 @dataclass
 class TopicGroups:
@@ -26,6 +29,8 @@ class TopicGroups:
     share_groups: list[str] = field(default_factory=list)
     """These acknowledge single records, so an offset cannot restore them."""
     errors: list[str] = field(default_factory=list)
+    active: list[str] = field(default_factory=list)
+    """The groups in `offsets` that have members. Brokers before Kafka 2.6 do not list this."""
 
 
 async def read_topic_groups(client: KafkaClient, topic: TopicDescription) -> TopicGroups:
@@ -62,3 +67,6 @@ async def _read_broker(found: TopicGroups, topic: TopicDescription, broker: int,
                     found.share_groups.append(name)
                 elif offsets:
                     found.offsets[name] = offsets
+    found.active += (
+        one.name for one in groups if one.name in found.offsets and one.state not in _IDLE_STATES
+    )

@@ -8,8 +8,8 @@ from collections.abc import Mapping, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
+from ktui.adapters.backups._batch_limits import batch_limits
 from ktui.adapters.backups.file_format import NO_TIMESTAMP, to_bytes, to_headers
-from ktui.adapters.backups.retention import config_limit
 from ktui.adapters.backups.verification import Progress, VerifiedBackup
 from ktui.adapters.client.batches.builder import BatchBuilder
 from ktui.adapters.client.producer import Producer, ProducerBatch
@@ -44,9 +44,8 @@ class Upload:
         self._total = backup.record_count
         self._blocks = backup.read_records()
         self._topic = topic
-        self._max_bytes = config_limit(configs, "max.message.bytes")
-        limits = filter(None, (_BATCH_BYTES, self._max_bytes, config_limit(configs, "segment.bytes")))
-        self._capacity = int(min(limits) * _FILL_RATIO)
+        self._max_bytes = min(batch_limits(configs).values(), default=None)
+        self._capacity = int(min(_BATCH_BYTES, self._max_bytes or _BATCH_BYTES) * _FILL_RATIO)
         self._ends = list(ends)
         self._translated: dict[tuple[int, int], int] = {}
         groups = backup.header.groups.values()

@@ -11,8 +11,9 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import Final, TypeAlias
 
-from msgspec import DecodeError, json
+from msgspec import DecodeError, json, structs
 
+from ktui.adapters.backups._resaved_files import repair_advice
 from ktui.adapters.backups.file_format import (
     FORMAT_VERSION,
     TRAILER_END,
@@ -49,7 +50,7 @@ class RecordStats:
     oldest_ms: int | None = None
     newest_ms: int | None = None
     expired: int = 0
-    """The number of records that were already past the source's `retention.ms` when the backup began."""
+    """The number of records older than the source's `retention.ms`. They were readable, so they count as live."""
     oldest_unexpired_ms: int | None = None
 
 
@@ -60,6 +61,7 @@ class VerifiedBackup:
     path: Path
     stamp: FileStamp
     header: Header
+    """The header, with the groups' final offsets if the trailer has them."""
     trailer: Trailer
     sha256: str
     stats: RecordStats
@@ -129,6 +131,9 @@ class _Verifier:
             raise DamagedBackupError(path, "its record counts do not match")
         if any(offset > one.end for offset, one in zip(self._next_offsets, header.partitions, strict=True)):
             raise DamagedBackupError(path, "a record lies beyond the end of its partition")
+        if last.trailer.final_groups is not None:
+            header = structs.replace(header, groups=last.trailer.final_groups)
+            _check_groups(path, header)
         return VerifiedBackup(
             path, self.stamp, header, last.trailer, last.sha256, self._stats, self._block_checksums
         )
@@ -192,7 +197,8 @@ def _parse_header(path: Path, line: bytes) -> Header:
         version = json.decode(line, type=Version).ktui_backup
     except _INVALID_JSON:
         raise ConfigError(
-            f"{path} is not a ktui topic backup, or its first line is damaged. To load the output of "
+            repair_advice(path, line)
+            or f"{path} is not a ktui topic backup, or its first line is damaged. To load the output of "
             "`ktui tail --json`, use `ktui produce --json`."
         ) from None
     if version != FORMAT_VERSION:
@@ -203,6 +209,11 @@ def _parse_header(path: Path, line: bytes) -> Header:
         header = json.decode(line, type=Header)
     except _INVALID_JSON as error:
         raise DamagedBackupError(path, f"its first line is invalid ({error})") from None
+    _check_groups(path, header)
+    return header
+
+
+def _check_groups(path: Path, header: Header) -> None:
     partitions = range(len(header.partitions))
     for group, offsets in header.groups.items():
         if (
@@ -211,4 +222,3 @@ def _parse_header(path: Path, line: bytes) -> Header:
             or any(one not in partitions for one in offsets)
         ):
             raise DamagedBackupError(path, "a group has an invalid name or partition")
-    return header

@@ -5,9 +5,11 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from ktui.adapters.backups._final_offsets import save_final_offsets
 from ktui.adapters.backups.backup import (
     BackupOptions,
     BackupResult,
@@ -17,7 +19,8 @@ from ktui.adapters.backups.backup import (
     check_topic,
     default_file_name,
 )
-from ktui.adapters.backups.verification import Progress, VerifiedBackup, verify_backup
+from ktui.adapters.backups.group_offsets import read_topic_groups
+from ktui.adapters.backups.verification import Progress, verify_backup
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
@@ -70,18 +73,20 @@ async def back_up_first(context: ApplyContext, changes: Sequence[DeleteTopic]) -
     backups = [
         (one, await _take_backup(context, one, one.backup)) for one in changes if one.backup is not None
     ]
+    # The check for new records comes last, because a missed record is worse than a missed commit.
+    final = await gather_all(_with_final_offsets(context, change, backup) for change, backup in backups)
     await gather_all(_check_unchanged(context, change, backup) for change, backup in backups)
     return tuple(
         note
-        for _, backup in backups
+        for backup in final
         for note in (
-            f"Backed up {counted(backup.record_count, 'record')} to {backup.path}",
+            f"Backed up {counted(sum(backup.trailer.records), 'record')} to {backup.path}",
             *backup_warnings(backup.header, backup.trailer),
         )
     )
 
 
-async def _take_backup(context: ApplyContext, change: DeleteTopic, options: BackupOptions) -> VerifiedBackup:
+async def _take_backup(context: ApplyContext, change: DeleteTopic, options: BackupOptions) -> BackupResult:
     def report(step: str, done: int, total: int) -> None:
         context.report(ChangeProgress(ChangeStage.CHECKING, f"{step} {change.name}: {done / total:.0%}"))
 
@@ -93,10 +98,23 @@ async def _take_backup(context: ApplyContext, change: DeleteTopic, options: Back
         if not result.is_complete or result.header.group_errors:
             reason = next(backup_warnings(result.header, result.trailer))
             raise AdapterError(f"{reason} The partial backup is {result.path}.")
-        return await verify_backup(result.path, partial(report, "Verifying the backup of"))
+        await verify_backup(result.path, partial(report, "Verifying the backup of"))
+        return result
 
 
-async def _check_unchanged(context: ApplyContext, change: DeleteTopic, backup: VerifiedBackup) -> None:
+async def _with_final_offsets(
+    context: ApplyContext, change: DeleteTopic, backup: BackupResult
+) -> BackupResult:
+    with _refusing_deletion(change.name):
+        topic = await require_topic(context.admin, change.name, change.topic_id)
+        groups = await read_topic_groups(context.admin.client, topic)
+    # If the topic has grown, the new offsets could lie beyond the records and partitions of this backup.
+    await _check_unchanged(context, change, backup)
+    with _refusing_deletion(change.name):
+        return replace(backup, trailer=await save_final_offsets(backup, groups))
+
+
+async def _check_unchanged(context: ApplyContext, change: DeleteTopic, backup: BackupResult) -> None:
     with _refusing_deletion(change.name):
         topic = await require_topic(context.admin, change.name, change.topic_id)
         ends = all_values(await context.admin.client.list_offsets(topic.topic_partitions, OffsetSpec.LATEST))

@@ -31,6 +31,7 @@ _NEW_TOPIC_PARENTS: Final = {
     "cleanup.policy": ("log.cleanup.policy",),
     "compression.type": ("compression.type",),
     "max.message.bytes": ("message.max.bytes",),
+    "segment.bytes": ("log.segment.bytes",),
     **{
         f"message.timestamp.{name}": (f"log.message.timestamp.{name}",)
         for name in ("type", "before.max.ms", "after.max.ms", "difference.max.ms")

@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import json
+import random
 import re
 import shlex
 import shutil
 import signal
 import time
+from bisect import bisect_left
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from ktui.adapters.backups._batch_limits import find_oversized
+from ktui.adapters.backups.verification import verify_backup
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.restores.request import RestoreTopic
@@ -38,7 +42,7 @@ from tests.integration.backups import (
 )
 from tests.integration.lone_node import LoneNode, lone_node
 from tests.integration.real import Real
-from tests.support.backups import FORMAT_1, stored, write_backup
+from tests.support.backups import FORMAT_1, FORMAT_1_DELETION, stored, write_backup
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.network.cutting_proxy import CuttingProxy
 from tests.support.patience import SERVER_PATIENCE_S
@@ -191,6 +195,74 @@ def test_old_records_are_not_restored_into_the_inherited_retention(real: Real, f
         json.loads(real.done("topic", "backup", "aged", f"{file}.2", "--from", "1d", "--json"))["records"]
         == 2
     )
+
+
+def test_old_records_that_a_marker_keeps_alive_are_not_restored_into_retention(real: Real, file: str) -> None:
+    topic, writer = create(real, retention_ms=str(DAY_MS)), producer(real, is_transactional=True)
+    with transaction(writer, commits=True):
+        writer.produce(topic, b"reprocessed", timestamp=round(time.time() * 1000) - 2 * DAY_MS)
+    real.done("topic", "backup", topic, file)
+    words = ("topic", "restore", file, "--as", copy := f"{topic}-copy", "--execute")
+    assert "--allow-expiry" in real.refused(3, *words)
+    real.done(*words, "--allow-expiry")
+    wait_until(lambda: real.bounds(copy, 0) == (1, 1), SERVER_PATIENCE_S, "retention has deleted the record")
+    assert len(contents(real, topic)[0]) == 1
+
+
+def test_a_record_larger_than_a_segment_is_compressed(real: Real, file: str) -> None:
+    topic = create(real, segment_bytes=str(1 << 20), max_message_bytes=str(10 << 20))
+    writer = producer(real, compression_type="lz4", message_max_bytes=10 << 20)
+    writer.produce(topic, b"x" * (2 << 20))
+    assert writer.flush(SERVER_PATIENCE_S) == 0
+    real.done("topic", "backup", topic, file)
+    real.done("topic", "restore", file, "--as", copy := f"{topic}-copy", "--execute")
+    assert contents(real, copy) == contents(real, topic)
+
+
+@pytest.mark.parametrize("codec", ["gzip", "snappy", "lz4", "zstd"])
+async def test_the_smallest_limit_that_the_plan_accepts_fits_the_brokers_codec(
+    real: Real, file: str, codec: str
+) -> None:
+    chance = random.Random(1)
+    value = json.dumps([{"id": chance.randrange(10**6), "note": "x" * 40} for _ in range(5_000)])
+    backup = await verify_backup(write_backup(Path(file), [stored(0, value=value, timestamp=None)]))
+    limit = bisect_left(range(len(value)), True, key=lambda size: not find_oversized(backup, size, codec))
+    words = ("topic", "restore", file, "--as", codec, "--execute", "--config", f"compression.type={codec}")
+    assert "max.message.bytes" in real.refused(3, *words, "--config", f"max.message.bytes={limit - 1}")
+    real.done(*words, "--config", f"max.message.bytes={limit}")
+
+
+def test_the_plan_for_an_emptied_topic_states_the_consequences(real: Real, file: str) -> None:
+    topic = create(real, message_timestamp_type="LogAppendTime")
+    real.produce(topic, 50)
+    commit(real, group := f"{topic}-group", topic, {0: 50})
+    real.done("topic", "backup", topic, file)
+    delete_records(real, topic, 50)
+    assert "message.timestamp.type=LogAppendTime" in real.refused(3, "topic", "restore", file, "--execute")
+    real.done("config", "set", "--topic", topic, "message.timestamp.type=CreateTime")
+    result = json.loads(real.done("topic", "restore", file, "--execute", "--json"))
+    warnings = " ".join(result["warnings"])
+    assert "start at 50 and end at 100" in warnings
+    assert f"will read all restored records: {group}." in warnings
+    assert "message.timestamp.type=LogAppendTime" in result["notes"][0]
+
+
+def test_a_deletion_saves_the_offsets_that_were_committed_during_its_backup(real: Real, large: str) -> None:
+    change = DeleteTopic(large, backup_directory=real.state / "backups")
+    outcome = apply_with_fault(real, change, "Verifying", lambda: commit(real, large, large, {0: 5_500}))
+    assert outcome.notes[-1].endswith(f": {large}.")
+    real.done("topic", "restore", *real.audit()[0]["parameters"]["backups"], *EVERYTHING)
+    assert committed(real, large, large) == 5_500
+
+
+def test_a_backup_from_before_final_offsets_is_restored_whole(real: Real) -> None:
+    real.done("topic", "restore", str(FORMAT_1_DELETION), *EVERYTHING)
+    assert contents(real, "restore-sample") == [
+        [b"%d 2 k%d 9 value %d.%d h=%d" % (1_700_000_000_000 + n, n, p, n, n) for n in range(5)]
+        for p in range(2)
+    ]
+    assert real.client.settings("restore-sample")["retention.ms"] == "-1"
+    assert [committed(real, "restore-sample-billing", "restore-sample", one) for one in range(2)] == [3, 5]
 
 
 def test_log_append_time_and_a_record_that_fits_only_compressed(real: Real, file: str) -> None:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC
 from typing import Final
 
 from ktui.adapters.backups.backup import backup_warnings
+from ktui.adapters.backups.group_offsets import TopicGroups, read_topic_groups
 from ktui.adapters.backups.retention import cleanup_policies
 from ktui.adapters.backups.verification import VerifiedBackup
 from ktui.adapters.changes.groups.recent_commits import overwrite_warnings
@@ -18,6 +19,13 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.plan import PlanDraft
+from ktui.adapters.changes.restores._consequences import (
+    append_time_advice,
+    group_names,
+    loses_append_time,
+    offset_warnings,
+    skipped_group_warnings,
+)
 from ktui.adapters.changes.restores.request import (
     CREATE_TIME,
     LOG_APPEND_TIME,
@@ -46,7 +54,6 @@ _CREATE_REMEDIES: Final[Mapping[int, str]] = {
     ErrorCode.INVALID_REPLICATION_FACTOR: " Restore with a lower --replication-factor.",
     ErrorCode.INVALID_CONFIG: " Restore with --config to set another value.",
 }
-_MAX_NAMED_GROUPS: Final = 10
 
 
 class RestorePlanner:
@@ -95,7 +102,12 @@ class RestorePlanner:
             self._warnings.append(f"{topic.name} already exists, so it keeps its own {', '.join(differing)}.")
         if change.replication_factor not in (None, len(topic.partitions[0].replicas)):
             self._warnings.append(f"{topic.name} already exists, so it keeps its replication factor.")
+        if loses_append_time(change, state.configs):
+            self._warnings.append(f"{topic.name} stays on {CREATE_TIME}. {append_time_advice(change)}")
         await self._check_configs(state.configs, topic_exists=True)
+        groups = unknown_to_none(await best_effort(read_topic_groups(self._context.admin.client, topic)))
+        ends = [offsets.end for offsets in state.ranges]
+        self._warn_about_consumers(groups or TopicGroups(errors=["no response"]), ends)
         return RestoreTarget(None, topic.id)
 
     async def _plan_new_topic(self) -> RestoreTarget:
@@ -124,7 +136,12 @@ class RestorePlanner:
         except RequestError as error:
             self._refuse(f"{error}{_CREATE_REMEDIES.get(error.code, '')}")
         await self._check_configs({**defaults, **create.configs}, topic_exists=False)
+        self._warn_about_consumers(TopicGroups(), [0] * len(self._header.partitions))
         return RestoreTarget(create, uses_append_time=timestamp_type == LOG_APPEND_TIME)
+
+    def _warn_about_consumers(self, current: TopicGroups, ends: Sequence[int]) -> None:
+        self._warnings += offset_warnings(self._backup, self._change.topic, ends)
+        self._warnings += skipped_group_warnings(self._change, current, ends)
 
     def _overrides(self) -> dict[str, str]:
         """Return the backup's overrides and the user's. Replication throttles name the source's brokers."""
@@ -201,5 +218,5 @@ class RestorePlanner:
         for name in selected:
             yield f"Group     {name}, {counted(len(groups[name]), 'partition')}"
         if skipped := [name for name in groups if name not in selected]:
-            names = ", ".join(skipped[:_MAX_NAMED_GROUPS]) + (", …" if skipped[_MAX_NAMED_GROUPS:] else "")
+            names = group_names(skipped)
             yield f"Skipped   {counted(len(skipped), 'group')}: {names} (see --group and --all-groups)"

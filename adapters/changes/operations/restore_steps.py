@@ -7,7 +7,9 @@ import time
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
+from typing import Final
 
+from ktui.adapters.backups._batch_limits import sufficient_limit
 from ktui.adapters.backups.backup import FAILOVER_TIMEOUTS
 from ktui.adapters.backups.upload import Upload
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof, acknowledged_evidence
@@ -20,6 +22,7 @@ from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.restores._consequences import append_time_advice, loses_append_time
 from ktui.adapters.changes.restores.request import LOG_APPEND_TIME, RETRY_ADVICE, TIMESTAMP_TYPE, RestoreTopic
 from ktui.adapters.changes.restores.target import (
     TopicState,
@@ -32,11 +35,17 @@ from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.producer import Producer
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.atomic_file import write_atomically
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, GuardError
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, GuardError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
+
+_EXCEEDED_LIMITS: Final[Mapping[int, str]] = {
+    ErrorCode.MESSAGE_TOO_LARGE: "max.message.bytes",
+    ErrorCode.RECORD_LIST_TOO_LARGE: "segment.bytes",
+}
 
 
 class RestoreRun:
@@ -65,7 +74,7 @@ class RestoreRun:
             state = await self._checked_state(created.topic)
         except AdapterError as error:
             text = f"Created {self._name}, but restored no records: {error}"
-            notes = (self._append_time_advice(),) if self._target.uses_append_time else ()
+            notes = (append_time_advice(self._change),) if self._target.uses_append_time else ()
             return acknowledged_evidence(text, is_whole=False, notes=notes)
         return await self._fill(state)
 
@@ -108,11 +117,13 @@ class RestoreRun:
             if not is_changed and not upload.has_unacknowledged:
                 raise
             text = f"The restore of {self._name} stopped with {upload.written:,} of {total} acknowledged: {error}"
-            advice = f"No group offsets were restored. {RETRY_ADVICE}"
+            advice = f"No group offsets were restored. {self._retry_advice(error)}"
             if not is_changed:
                 return ChangeEvidence(f"{text.rstrip('.')}.", False, unknown=advice)
             return acknowledged_evidence(text, is_whole=False, notes=(advice,))
         notes = await self._offset_notes(state, upload)
+        if self._target.create is None and loses_append_time(self._change, state.configs):
+            notes.append(append_time_advice(self._change))
         failures = await self._restore_append_time() if self._target.uses_append_time else []
         restored, group_failures = await self._restore_groups(upload)
         groups = f", and the offsets of {counted(restored, 'group')}" if restored else ""
@@ -146,12 +157,17 @@ class RestoreRun:
         try:
             evidence = await AlterConfigOperation().apply(self._context, self._plan, change)
         except AdapterError as error:
-            return [str(error), self._append_time_advice()]
-        return [] if evidence.is_seen else [*evidence.sentences, self._append_time_advice()]
+            return [str(error), append_time_advice(self._change)]
+        return [] if evidence.is_seen else [*evidence.sentences, append_time_advice(self._change)]
 
-    def _append_time_advice(self) -> str:
-        command = self._change.config_command(f"{TIMESTAMP_TYPE}={LOG_APPEND_TIME}")
-        return f"Once the records are restored, run `{command}`."
+    def _retry_advice(self, error: AdapterError) -> str:
+        """Return the advice on starting again, with the config that keeps the same error from recurring."""
+        key = _EXCEEDED_LIMITS.get(error.code) if isinstance(error, RequestError) else None
+        if key is None:
+            return RETRY_ADVICE
+        return (
+            f"{RETRY_ADVICE} Add --config {key}={sufficient_limit(self._backup)} so that every record fits."
+        )
 
     async def _restore_groups(self, upload: Upload) -> tuple[int, list[str]]:
         """Commit the translated offsets. Return the number of restored groups, and a message for each other."""

@@ -56,6 +56,7 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
             values["replication_factor"],
             parse_configs(values["configs"]),
             values["allows_gaps"],
+            allows_expiry=values.get("allows_expiry", False),
         )
 
     def check(self, change: RestoreTopic) -> None:
@@ -89,6 +90,7 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
             *(("--replication-factor", str(factor)) if factor else ()),
             *(word for key, value in change.configs.items() for word in ("--config", f"{key}={value}")),
             *(("--allow-gaps",) if change.allows_gaps else ()),
+            *(("--allow-expiry",) if change.allows_expiry else ()),
             "--execute",
         )
 
@@ -118,6 +120,7 @@ class RestoreTopicOperation(Operation[RestoreTopic]):
             "configs": None if create is None else dict(create.configs),
             "switches_to_log_append_time": change.target.uses_append_time,
             "groups": list(change.selected_groups),
+            "allows_expiry": change.allows_expiry,
         }
 
     async def recheck(self, admin: AdminClient, change: RestoreTopic) -> None:

@@ -5,20 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
-from ktui.adapters.backups.file_format import to_bytes, to_headers
-from ktui.adapters.backups.retention import cleanup_policies, config_limit, retention_limit
+from ktui.adapters.backups._batch_limits import batch_limits, find_oversized, sufficient_limit
+from ktui.adapters.backups.retention import cleanup_policies, retention_limit
 from ktui.adapters.backups.verification import VerifiedBackup
+from ktui.adapters.changes.restores._consequences import append_time_advice
 from ktui.adapters.changes.restores.request import CREATE_TIME, LOG_APPEND_TIME, TIMESTAMP_TYPE, RestoreTopic
 from ktui.adapters.changes.topics.configs import humanize_config_value
 from ktui.adapters.common.formats import counted, format_size
-from ktui.adapters.records.writing.new_records import NewRecord
-from ktui.adapters.records.writing.record_sizes import batch_size, fits_compressed
 from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
 
 _UNLIMITED: Final = 2**63 - 1
-_SIZE_TOLERANCE: Final = 1.1
-"""The factor by which a size in `RecordStats` can differ from the size in real batches."""
-_BATCH_FRAMING_BYTES: Final = 100
 
 
 class Finding(NamedTuple):
@@ -31,20 +27,32 @@ class Finding(NamedTuple):
 
     def message(self, change: RestoreTopic, *, topic_exists: bool) -> str:
         """Return the text with the remedy, for an existing topic or for one that the restore creates."""
-        if not topic_exists:
-            return f"{self.text} To avoid this, restore with --config {self.remedy}."
-        return f"{self.text} To avoid this, first run `{change.config_command(self.remedy)}`."
+        if topic_exists:
+            message = f"{self.text} To avoid this, first run `{change.config_command(self.remedy)}`."
+        else:
+            message = f"{self.text} To avoid this, restore with --config {self.remedy}."
+        if self.is_blocking and self.remedy.startswith("retention."):
+            return f"{message} To accept the loss, use --allow-expiry."
+        if topic_exists and self.remedy.startswith(TIMESTAMP_TYPE):
+            return f"{message} {append_time_advice(change)}"
+        return message
 
 
 def check_target(
-    backup: VerifiedBackup, configs: Mapping[str, str], now_ms: int, *, allows_compaction: bool
+    backup: VerifiedBackup,
+    configs: Mapping[str, str],
+    now_ms: int,
+    *,
+    allows_compaction: bool,
+    allows_expiry: bool = False,
 ) -> list[Finding]:
     """Return the conflicts with a target's effective configs. This may read the file, so call it in a thread."""
     if not backup.record_count:
         return []
     return [
-        *_check_retention_time(backup, configs, now_ms),
-        *_check_retention_size(backup, configs),
+        *_check_retention_time(backup, configs, now_ms, is_allowed=allows_expiry),
+        *_check_growth(backup, configs),
+        *_check_retention_size(backup, configs, is_allowed=allows_expiry),
         *_check_compaction(backup, configs, is_allowed=allows_compaction),
         *_check_timestamps(backup, configs, now_ms),
         *_check_record_sizes(backup, configs),
@@ -52,49 +60,52 @@ def check_target(
 
 
 def _check_retention_time(
-    backup: VerifiedBackup, configs: Mapping[str, str], now_ms: int
+    backup: VerifiedBackup, configs: Mapping[str, str], now_ms: int, *, is_allowed: bool
 ) -> Iterator[Finding]:
+    """Object to any record past the target's retention, even if it was past the source's too.
+
+    Kafka expires a segment by its newest timestamp. On the source, that may be a transaction marker's, which
+    keeps much older records alive. The target gets no markers, and has other segment boundaries.
+    """
     limit, stats = retention_limit(configs, "retention.ms"), backup.stats
     if limit is None or stats.oldest_ms is None or stats.oldest_ms >= now_ms - limit:
         yield from _check_lower_retention(backup, "retention.ms", limit)
         return
+    is_counted = stats.oldest_unexpired_ms is None or stats.oldest_unexpired_ms >= now_ms - limit
+    records = f"up to {counted(stats.expired, 'record')}" if is_counted else "records"
     setting = f"retention.ms={humanize_config_value('retention.ms', str(limit))}"
-    if stats.oldest_unexpired_ms is not None and stats.oldest_unexpired_ms < now_ms - limit:
-        text = f"With {setting}, Kafka could at once delete records that had not expired at the time of the backup."
-        yield Finding(text, "retention.ms=-1")
-    else:
-        records = counted(stats.expired, "record")
-        text = f"With {setting}, Kafka may at once delete {records} that had expired before the backup."
-        yield Finding(text, "retention.ms=-1", is_blocking=False)
+    text = f"With {setting}, Kafka could at once delete {records} that the source still had."
+    yield Finding(text, "retention.ms=-1", is_blocking=not is_allowed)
 
 
-def _check_retention_size(backup: VerifiedBackup, configs: Mapping[str, str]) -> Iterator[Finding]:
-    sizes, source_sizes = backup.stats.partition_bytes, backup.trailer.source_bytes
-    codec, target_codec = backup.trailer.source_compression, configs.get("compression.type", "producer")
-    if codec != "uncompressed" and codec == target_codec:
-        sizes = source_sizes
-    elif codec != "uncompressed" and target_codec == "producer" and sum(sizes) > 2 * sum(source_sizes):
-        text = (
-            f"The records are restored uncompressed, but took only {format_size(sum(source_sizes))} before."
-        )
-        yield Finding(text, f"compression.type={codec}", is_blocking=False)
+def _check_growth(backup: VerifiedBackup, configs: Mapping[str, str]) -> Iterator[Finding]:
+    """Suggest a codec if the records were much smaller on the source, but only one that every record fits with."""
+    source_codec, source_bytes = backup.trailer.source_compression, sum(backup.trailer.source_bytes)
+    if source_codec == "uncompressed" or configs.get("compression.type", "producer") != "producer":
+        return
+    if sum(backup.stats.partition_bytes) <= 2 * source_bytes:
+        return
+    limit = min(batch_limits(configs).values(), default=_UNLIMITED)
+    codecs = dict.fromkeys((source_codec, "gzip", "zstd"))
+    codec = next((one for one in codecs if find_oversized(backup, limit, one) is None), source_codec)
+    text = f"The records are restored uncompressed, but took only {format_size(source_bytes)} before."
+    yield Finding(text, f"compression.type={codec}", is_blocking=False)
+
+
+def _check_retention_size(
+    backup: VerifiedBackup, configs: Mapping[str, str], *, is_allowed: bool
+) -> Iterator[Finding]:
+    keeps_codec = configs.get("compression.type") == backup.trailer.source_compression != "uncompressed"
+    largest = max(backup.trailer.source_bytes if keeps_codec else backup.stats.partition_bytes)
     limit = retention_limit(configs, "retention.bytes")
-    if limit is None or max(sizes) <= limit:
+    if limit is None or largest <= limit:
         yield from _check_lower_retention(backup, "retention.bytes", limit)
         return
-    # Kafka deletes whole segments, so the source could hold more than its own limit. That excess had expired.
-    source_limit = retention_limit(backup.header.effective_configs, "retention.bytes")
-    unexpired = (
-        size
-        if source_limit is None or before <= source_limit
-        else size * source_limit / before / _SIZE_TOLERANCE
-        for size, before in zip(sizes, source_sizes, strict=True)
-    )
     text = (
         f"With retention.bytes={limit}, Kafka could at once delete the oldest records, because the largest "
-        f"partition takes {format_size(max(sizes))}."
+        f"partition takes {format_size(largest)}."
     )
-    yield Finding(text, "retention.bytes=-1", is_blocking=max(unexpired) > limit)
+    yield Finding(text, "retention.bytes=-1", is_blocking=not is_allowed)
 
 
 def _check_lower_retention(backup: VerifiedBackup, key: str, limit: int | None) -> Iterator[Finding]:
@@ -139,17 +150,9 @@ def _check_timestamps(backup: VerifiedBackup, configs: Mapping[str, str], now_ms
 
 
 def _check_record_sizes(backup: VerifiedBackup, configs: Mapping[str, str]) -> Iterator[Finding]:
-    limit = config_limit(configs, "max.message.bytes")
-    enough = round(backup.stats.largest_bytes * _SIZE_TOLERANCE) + _BATCH_FRAMING_BYTES
-    if limit is None or enough <= limit:
-        return
-    keeps_compression = configs.get("compression.type") != "uncompressed"
-    for block in backup.read_records():
-        for stored in block:
-            record = NewRecord(to_bytes(stored.value), to_bytes(stored.key), to_headers(stored))
-            if (size := batch_size(record)) > limit and not (
-                keeps_compression and fits_compressed(record, limit)
-            ):
-                text = f"With max.message.bytes={limit}, Kafka would reject a record of {size:,} bytes."
-                yield Finding(text, f"max.message.bytes={enough}")
-                return
+    codec = configs.get("compression.type", "producer")
+    for key, limit in batch_limits(configs).items():
+        if (size := find_oversized(backup, limit, codec)) is not None:
+            settings = f"{key}={limit}" + ("" if codec == "producer" else f" and compression.type={codec}")
+            text = f"With {settings}, Kafka would reject a record of {size:,} bytes."
+            yield Finding(text, f"{key}={sufficient_limit(backup)}")

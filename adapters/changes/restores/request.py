@@ -40,6 +40,8 @@ RESTORE_FIELDS: Final = (
           metavar="KEY=VALUE", is_many=True, split=split_lines, hint="NAME=VALUE, one per line"),
     Field("allows_gaps", "Allow gaps", "Restore a backup that has gaps.", option="--allow-gaps", is_flag=True,
           hint="restore a backup that lacks records"),
+    Field("allows_expiry", "Allow expiry", "Restore records that retention may delete at once.",
+          option="--allow-expiry", is_flag=True, hint="retention may delete records at once"),
 )  # fmt: skip
 
 
@@ -72,6 +74,7 @@ class RestoreTopic(Change):
     """Set during planning, like the fields below."""
     state_folder: Path = Path()
     connection: ConnectionConfig = field(default_factory=ConnectionConfig, repr=False, compare=False)
+    allows_expiry: bool = field(default=False, kw_only=True)
 
     @property
     def selected_groups(self) -> tuple[str, ...]:

@@ -61,7 +61,12 @@ async def find_conflicts(change: RestoreTopic, configs: Mapping[str, str]) -> li
     assert change.backup is not None
     now_ms, is_explicit = time.time_ns() // 1_000_000, "compact" in cleanup_policies(change.configs)
     return await asyncio.to_thread(
-        check_target, change.backup, configs, now_ms, allows_compaction=is_explicit
+        check_target,
+        change.backup,
+        configs,
+        now_ms,
+        allows_compaction=is_explicit,
+        allows_expiry=change.allows_expiry,
     )
 
 

@@ -37,6 +37,8 @@ _LZ4_MAGIC: Final = 0x184D2204
 _ZSTD_MAGIC: Final = 0xFD2FB528
 _SKIPPABLE_MAGIC: Final = 0x184D2A50
 _ZSTD_BLOCK: Final = 1 << 17
+_BROKER_BLOCK_BYTES: Final = {SNAPPY: 32 << 10, LZ4: 64 << 10}
+_MAX_FRAME_BYTES: Final = 32
 _UINT32: Final = struct.Struct("<I")
 _GZIP_BITS: Final = zlib.MAX_WBITS | 16
 _UNREADABLE_MESSAGE: Final = "a compressed batch cannot be read"
@@ -56,6 +58,23 @@ class BatchTooLargeError(ProtocolError):
 def compress(codec: int, data: bytes | bytearray) -> bytes:
     """Compress a batch's records with GZIP or ZSTD, at a higher level than Kafka's clients use by default."""
     return bytes({GZIP: cramjam.gzip, ZSTD: cramjam.zstd}[codec].compress(data, level=7))
+
+
+def size_on_broker(codec: int, data: bytes) -> int:
+    """Estimate the size of a batch's records once a broker has compressed them at its default level.
+
+    The estimate errs on the high side, because the broker's libraries differ from these.
+    """
+    if codec == GZIP:
+        size = len(zlib.compress(data))
+    elif codec == ZSTD:
+        size = len(cramjam.zstd.compress(data, level=3))
+    else:
+        pack = cramjam.snappy.compress_raw if codec == SNAPPY else cramjam.lz4.compress_block
+        step = _BROKER_BLOCK_BYTES[codec]
+        size = sum(len(pack(data[at : at + step])) + _UINT32.size for at in range(0, len(data), step))
+    # Every codec stores incompressible data almost as it is.
+    return round(min(size * 1.05, len(data) * 1.001)) + _MAX_FRAME_BYTES
 
 
 def decompress(codec: int, data: memoryview) -> bytes:

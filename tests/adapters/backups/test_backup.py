@@ -15,10 +15,12 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from ktui.adapters.backups import backup, file_writer
+from ktui.adapters.backups._final_offsets import save_final_offsets
 from ktui.adapters.backups.backup import BackupOptions, BackupResult, back_up_topic
 from ktui.adapters.backups.file_format import to_bytes
+from ktui.adapters.backups.group_offsets import TopicGroups
 from ktui.adapters.backups.verification import verify_backup
-from ktui.adapters.common.errors import ConfigError, GuardError, NotSupportedError
+from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError, NotSupportedError
 from ktui.adapters.common.masking import MaskRule
 from tests.support.clusters.log_cluster import LogCluster
 
@@ -166,3 +168,35 @@ async def test_no_line_is_written_that_could_not_be_read(
     with pytest.raises(NotSupportedError, match="offset 4"):
         await take(cluster, path.with_name("other"))
     assert files(path) == [path.name]
+
+
+@pytest.mark.parametrize("new_values", [[], [b"x", b"y", b"z"]])
+async def test_a_topic_without_an_id_that_is_recreated_leaves_no_file(
+    cluster: LogCluster, path: Path, new_values: list[bytes]
+) -> None:
+    def recreate() -> None:
+        (log,) = cluster.create("orders")
+        for value in new_values:
+            log.append([(None, value)])
+
+    cluster.disable_topic_ids()
+    assert (await take(cluster, path)).is_complete
+    with pytest.raises(AdapterError, match="recreated"):
+        await take(cluster, path.with_name("other"), recreate)
+    assert files(path) == [path.name]
+
+
+async def test_final_offsets_replace_the_earlier_ones(
+    cluster: LogCluster, path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    earlier = TopicGroups({"stopped": {0: 1}, "moving": {0: 1}, "unread": {0: 2}}, active=["stopped"])
+    monkeypatch.setattr(backup, "read_topic_groups", AsyncMock(return_value=earlier))
+    result = await take(cluster, path)
+    assert [note.rpartition(": ")[2] for note in result.trailer.notes] == ["stopped."]
+    await save_final_offsets(result, TopicGroups({"stopped": {0: 1}, "moving": {0: 3}, "new": {0: 0}}))
+    saved = await verify_backup(path)
+    assert saved.header.groups == {"stopped": {0: 1}, "moving": {0: 3}, "new": {0: 0}, "unread": {0: 2}}
+    assert [note.rpartition(": ")[2] for note in saved.trailer.notes] == ["moving, new."]
+    assert await values(result) == [b"a", b"b", b"c"]
+    await save_final_offsets(result, TopicGroups(errors=["broker 1: no response"]))
+    assert "broker 1: no response" in (await verify_backup(path)).trailer.notes[-1]

@@ -59,7 +59,10 @@ async def test_any_truncation_or_changed_byte_is_refused(tmp_path: Path, is_comp
     places = {*random.Random(1).sample(range(GZIP_HEADER_BYTES, len(data)), 100), 0, len(data) - 1}
     places |= {at + 1 for at in range(GZIP_HEADER_BYTES, len(data) - 1) if data[at] == ord("\n")}
     changed = (data[:at] + bytes([data[at] ^ 1]) + data[at + 1 :] for at in places)
-    for damaged in (data * 2, *(data[:at] for at in places), *changed):
+    truncated = (
+        data[: min(at, len(data) - 2 + is_compressed)] for at in places
+    )  # The last newline is optional.
+    for damaged in (data * 2, *truncated, *changed):
         (tmp_path / "file").write_bytes(damaged)
         with pytest.raises(ConfigError):
             await verify_backup(tmp_path / "file")
@@ -79,6 +82,7 @@ async def test_any_truncation_or_changed_byte_is_refused(tmp_path: Path, is_comp
         ([], {"partitions": []}, "partitions"),
         ([], {"created_ms": 10**18}, "created_ms"),
         ([], {"groups": {"billing": {"1": 0}}}, "group"),
+        ([], {"trailer": {"final_groups": {"billing": {"1": 0}}}}, "group"),
         ([], {"ktui_backup": 2, "partitions": "anything"}, "format 2"),
     ],
 )

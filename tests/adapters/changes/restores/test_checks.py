@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,8 @@ from tests.support.backups import CREATED_MS, stored, write_backup
 
 REFUSED, REPORTED = [True], [False]
 LARGE = {"value": "x" * 5_000}
+HEX = {"value": random.Random(1).randbytes(2_500).hex()}
+"""A record that gzip and zstd halve, and that snappy and lz4 cannot compress."""
 OLD = {"timestamp": CREATED_MS - 5_000}
 
 
@@ -25,7 +28,7 @@ OLD = {"timestamp": CREATED_MS - 5_000}
         (OLD, "retention.ms=-1", "retention.ms=4000", REFUSED),
         (OLD, "", "retention.ms=4000", REFUSED),
         (OLD, "retention.ms=5500", "retention.ms=5500", REFUSED),
-        (OLD, "retention.ms=4000", "retention.ms=4000", REPORTED),
+        (OLD, "retention.ms=4000", "retention.ms=4000", REFUSED),
         (OLD, "retention.ms=4000", "retention.ms=500", REFUSED),
         (OLD, "retention.ms=4000", "retention.ms=6000", []),
         (OLD, "retention.ms=4000 cleanup.policy=compact", "retention.ms=4000", REFUSED),
@@ -37,7 +40,7 @@ OLD = {"timestamp": CREATED_MS - 5_000}
         ({}, "retention.ms=4000", "retention.ms=4000", []),
         ({}, "retention.bytes=-1", "retention.bytes=6000", REPORTED),
         (LARGE, "", "retention.bytes=4000", REFUSED),
-        (LARGE, "retention.bytes=4000", "retention.bytes=4000", REPORTED),
+        (LARGE, "retention.bytes=4000", "retention.bytes=4000", REFUSED),
         (LARGE, "retention.bytes=4000", "retention.bytes=2000", REFUSED),
         (LARGE, "", "retention.bytes=6000", []),
         ({}, "", "cleanup.policy=compact,delete", REFUSED),
@@ -47,7 +50,15 @@ OLD = {"timestamp": CREATED_MS - 5_000}
         ({"timestamp": CREATED_MS + 9_000}, "", "message.timestamp.after.max.ms=4000", REFUSED),
         (LARGE, "", "max.message.bytes=1000", []),
         (LARGE, "", "max.message.bytes=1000 compression.type=uncompressed", REFUSED),
-        ({"value": random.Random(1).randbytes(2_500).hex()}, "", "max.message.bytes=1000", REFUSED),
+        (HEX, "", "max.message.bytes=1000", REFUSED),
+        (LARGE, "", "segment.bytes=1000", []),
+        (HEX, "", "segment.bytes=1000", REFUSED),
+        (HEX, "", "segment.bytes=1000 max.message.bytes=1000", REFUSED * 2),
+        (HEX, "", "max.message.bytes=4000 compression.type=gzip", []),
+        (HEX, "", "max.message.bytes=4000 compression.type=zstd", []),
+        (HEX, "", "max.message.bytes=4000 compression.type=snappy", REFUSED),
+        (HEX, "", "segment.bytes=4000 compression.type=lz4", REFUSED),
+        (HEX, "", "max.message.bytes=5150 compression.type=snappy", []),
     ],
 )
 async def test_a_conflict_is_found_and_its_remedy_resolves_it(
@@ -58,10 +69,8 @@ async def test_a_conflict_is_found_and_its_remedy_resolves_it(
     backup = await verify_backup(path)
     findings = check_target(backup, parse(target), now_ms, allows_compaction=False)
     assert [finding.is_blocking for finding in findings] == expected
-    for finding in findings:
-        assert (
-            check_target(backup, parse(f"{target} {finding.remedy}"), now_ms, allows_compaction=False) == []
-        )
+    remedied = parse(" ".join((target, *(finding.remedy for finding in findings))))
+    assert check_target(backup, remedied, now_ms, allows_compaction=False) == []
 
 
 async def test_records_that_fitted_only_compressed_exceed_the_same_retention(tmp_path: Path) -> None:
@@ -82,6 +91,27 @@ async def test_only_a_request_for_compaction_allows_a_compacted_target(
     change = RestoreTopic(backup.path, configs={"cleanup.policy": policy}).with_backup(backup)
     findings = await find_conflicts(change, {"cleanup.policy": "compact"})
     assert [finding.is_blocking for finding in findings] == expected
+
+
+@pytest.mark.parametrize("setting", ["retention.ms=4000", "retention.bytes=4000"])
+async def test_allowing_expiry_turns_the_refusal_into_a_warning(tmp_path: Path, setting: str) -> None:
+    path = write_backup(tmp_path / "file", [stored(0, timestamp=1, **LARGE)], configs=parse(setting))
+    change = RestoreTopic(path).with_backup(await verify_backup(path))
+    (refusal,) = await find_conflicts(change, parse(setting))
+    assert (refusal.is_blocking, "--allow-expiry" in refusal.message(change, topic_exists=False)) == (
+        True,
+        True,
+    )
+    (warning,) = await find_conflicts(replace(change, allows_expiry=True), parse(setting))
+    assert (warning.is_blocking, warning.text) == (False, refusal.text)
+
+
+async def test_the_suggested_codec_fits_every_record(tmp_path: Path) -> None:
+    trailer = {"source_bytes": [100], "source_compression": "snappy"}
+    backup = await verify_backup(write_backup(tmp_path / "file", [stored(0, **HEX)], trailer))
+    for limit, codec in (("4000", "gzip"), ("6000", "snappy")):
+        (finding,) = check_target(backup, {"max.message.bytes": limit}, CREATED_MS, allows_compaction=False)
+        assert finding.remedy == f"compression.type={codec}"
 
 
 def parse(configs: str) -> dict[str, str]:

@@ -1,0 +1,50 @@
+"""Handles backup files that an editor or an archiver has saved again. The topic may be gone, so they matter."""
+
+from __future__ import annotations
+
+import codecs
+import shlex
+from pathlib import Path
+from typing import Final
+
+from ktui.adapters.backups.file_format import TRAILER_END, TRAILER_START
+
+_REPAIRS: Final = (
+    (0, b"\x1f\x8b", "was compressed with gzip twice", "gzip -dc < {} > repaired.jsonl.gz"),
+    (0, b"\x28\xb5\x2f\xfd", "is compressed with zstd", "zstd -dc < {} > repaired.jsonl"),
+    (0, b"\xfd7zXZ\0", "is compressed with xz", "xz -dc < {} > repaired.jsonl"),
+    (0, b"BZh", "is compressed with bzip2", "bzip2 -dc < {} > repaired.jsonl"),
+    (0, b"\x04\x22\x4d\x18", "is compressed with lz4", "lz4 -dc < {} > repaired.jsonl"),
+    (0, b"PK\x03\x04", "is a zip archive", "unzip {}"),
+    (257, b"ustar", "is a tar archive", "tar -xf {}"),
+    (0, codecs.BOM_UTF16_LE, "is encoded as UTF-16", "gzip -dcf < {} | iconv -f UTF-16 -t UTF-8 > repaired.jsonl"),
+    (0, codecs.BOM_UTF16_BE, "is encoded as UTF-16", "gzip -dcf < {} | iconv -f UTF-16 -t UTF-8 > repaired.jsonl"),
+    (0, b"{\n", "is indented JSON", "gzip -dcf < {} | jq -c . > repaired.jsonl"),
+)  # fmt: skip
+"""The position and bytes that identify a kind of file, its description, and the command that converts it."""
+
+
+def with_original_line_ends(lines: bytes) -> bytes:
+    """Undo an editor's CRLF line ends, trailing blank lines and removal of the last newline.
+
+    JSON escapes these characters within values, so no record changes. The checksum covers the result.
+    """
+    if b"\r" in lines:
+        lines = lines.replace(b"\r\n", b"\n")
+    if lines == b"\n" or lines.endswith(b"\n\n"):
+        lines = lines.rstrip(b"\n")
+        return lines and lines + b"\n"
+    if lines.endswith(TRAILER_END.rstrip()) and lines.startswith(TRAILER_START, lines.rfind(b"\n") + 1):
+        return lines + b"\n"
+    return lines
+
+
+def repair_advice(path: Path, first_line: bytes) -> str | None:
+    """Return an error message with the command that converts a recognized kind of file, or None."""
+    for position, magic, kind, command in _REPAIRS:
+        if first_line.startswith(magic, position):
+            repair = command.format(shlex.quote(str(path)))
+            return (
+                f"Cannot read {path} as a backup, because it {kind}. Run `{repair}`, and restore the result."
+            )
+    return None

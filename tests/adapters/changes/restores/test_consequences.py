@@ -1,0 +1,39 @@
+"""What a restore's plan says about offsets and about the groups that it skips."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.backups.group_offsets import TopicGroups
+from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.changes.restores._consequences import offset_warnings, skipped_group_warnings
+from ktui.adapters.changes.restores.request import RestoreTopic
+from tests.support.backups import stored, write_backup
+
+
+@pytest.mark.parametrize(
+    ("start", "end", "target_end", "changes"),
+    [(0, 1, 0, False), (30, 31, 0, True), (0, 2, 0, True), (0, 1, 50, True), (30, 31, 30, False)],
+)
+async def test_only_a_change_of_offsets_is_reported(
+    tmp_path: Path, start: int, end: int, target_end: int, changes: bool
+) -> None:
+    partitions = [{"start": start, "end": end, "high_watermark": end}]
+    backup = await verify_backup(write_backup(tmp_path / "file", [stored(start)], partitions=partitions))
+    assert len(list(offset_warnings(backup, "orders", [target_end]))) == changes
+    assert "state directories" in list(offset_warnings(backup, "app-counts-changelog", [target_end]))[-1]
+
+
+async def test_each_skipped_group_is_named_with_its_fate(tmp_path: Path) -> None:
+    groups = {name: {"0": 1} for name in ("restored", "at-end", "absent")}
+    path = write_backup(tmp_path / "file", [stored(0)], groups=groups)
+    change = RestoreTopic(path, groups=("restored",)).with_backup(await verify_backup(path))
+    current = TopicGroups({"restored": {0: 50}, "at-end": {0: 50}, "ahead": {0: 51}})
+    behind, ahead, absent = skipped_group_warnings(change, current, [50])
+    assert behind.endswith("read all restored records: at-end.")
+    assert ahead.endswith("skip restored records: ahead.")
+    assert ("auto.offset.reset" in absent, absent.endswith(": absent.")) == (True, True)
+    (unknown,) = skipped_group_warnings(change, TopicGroups(errors=["broker 1: down"]), [50])
+    assert "broker 1: down" in unknown
