@@ -115,6 +115,8 @@ def test_a_drain_skips_a_cordoned_broker_and_respects_the_limit(real: Real) -> N
             WITHIN_S,
             "broker 3 reports the cordon",
         )
+        create = ("topic", "create", "needs-all", "--replication-factor", "3", "--dry-run")
+        assert "broker 3 is cordoned" in real.ktui(*create).stderr
         assert "disk limit of 1% leaves no room" in real.refused(2, *drain, "--limit", "1")
         real.done(*drain, *NO_LIMIT, "--execute")
         real.wait_for_replicas("cordoned", {0: {2}, 1: {2}, 2: {2}})

@@ -28,6 +28,7 @@ from ktui.adapters.changes.plan import ChangePlan, PlanDraft, TopicImpact
 from ktui.adapters.changes.reassignments.throttle import RATE_CONFIGS
 from ktui.adapters.changes.refusals import broker_message_suffix, refusal_error
 from ktui.adapters.changes.topic_checks import check_topic_unchanged, require_topic
+from ktui.adapters.changes.topics._config_warnings import format_risks
 from ktui.adapters.changes.topics.config_risks import REMOTE_STORAGE, ConfigWarning, config_warnings
 from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,
@@ -391,8 +392,7 @@ def _plan_warnings(
     """Yield warnings about unreadable configs, risky new values and deletions that have no effect."""
     if current is None:
         yield "The current configs are unknown: DescribeConfigs was denied, returned no configs or got no response."
-    for text in dict.fromkeys(risk.text for risk in risks):
-        yield f"{', '.join(risk.key for risk in risks if risk.text == text)}: {text}"
+    yield from format_risks(risks)
     for key in change.deletes:
         value = (current or {}).get(key)
         if value is not None and value.source is not change.owner.own_source:

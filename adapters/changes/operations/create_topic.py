@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from ktui.adapters.changes._broker_availability import read_cordoned, read_fenced
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.change import ChangeSubject, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
@@ -98,10 +99,6 @@ class CreateTopicOperation(Operation[CreateTopic]):
             raise RequestError(ErrorCode.INVALID_TOPIC_EXCEPTION, "INVALID_TOPIC_EXCEPTION", collision)
         _check_assigned_brokers_are_up(change, context.identity)
         defaults = unknown_to_none(read_defaults) or TopicDefaults()
-        is_strict = min_isr_strictness([context.identity.release])
-        warnings = create_warnings(change, defaults, context.identity.brokers, is_strict=is_strict)
-        if defaults == TopicDefaults() and effective_new_min_isr(change, defaults) is None:
-            warnings += ("The brokers' defaults could not be read, so min.insync.replicas was not checked.",)
         partitions = len(change.assignment) if change.assignment is not None else change.partitions
         delete = format_ktui_command(
             ("topic", "delete", Positional(change.name), "--confirm", change.name), context.target
@@ -110,7 +107,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
             change,
             request=f"CreateTopics: {_describe_request(change, defaults)}",
             undo=f"Delete the topic: {delete}",
-            warnings=warnings,
+            warnings=await _plan_warnings(context, change, defaults),
             impact=TopicImpact(
                 partitions if partitions is not None else defaults.partitions,
                 effective_replication_factor(change, defaults),
@@ -168,6 +165,20 @@ class CreateTopicOperation(Operation[CreateTopic]):
             context.report_waiting("Topic created. Waiting for every partition to have a leader.")
         observed = await wait_for_creation(context.admin, change.name, topic_id, expected, context.patience)
         return _build_evidence(change, observed, lost, context.patience.wait_s)
+
+
+async def _plan_warnings(
+    context: PlanContext, change: CreateTopic, defaults: TopicDefaults
+) -> tuple[str, ...]:
+    """Return the warnings for a new topic, given the current state of the brokers."""
+    cordoned, fenced = await gather_pair(read_cordoned(context), read_fenced(context))
+    is_strict = min_isr_strictness([context.identity.release])
+    warnings = create_warnings(
+        change, defaults, context.identity.brokers, is_strict=is_strict, fenced=fenced, cordoned=cordoned
+    )
+    if defaults == TopicDefaults() and effective_new_min_isr(change, defaults) is None:
+        warnings += ("The brokers' defaults could not be read, so min.insync.replicas was not checked.",)
+    return warnings
 
 
 def _check_assigned_brokers_are_up(change: CreateTopic, identity: ClusterInfo) -> None:

@@ -6,11 +6,13 @@ from collections.abc import Collection, Iterable, Iterator
 
 from ktui.adapters.changes.admin import ClusterInfo, TopicDefaults
 from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics._config_warnings import format_risks, new_topic_risks
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.formats import counted
 
 _SAFE_REPLICAS = 3
+_MANY_REPLICAS_PER_BROKER = 4_000
 
 
 def create_warnings(
@@ -19,12 +21,32 @@ def create_warnings(
     live_brokers: Collection[int],
     *,
     is_strict: bool | None = False,
+    fenced: Collection[int] | None = (),
+    cordoned: Collection[int] = (),
 ) -> tuple[str, ...]:
     """Return the warnings for a topic that is about to be created.
 
     `live_brokers` are the IDs of the active brokers. `is_strict` is the result of `min_isr_strictness`.
+    `fenced` are the inactive brokers that can still get replicas, or None if they are unknown.
     """
-    return tuple(_create_warnings(spec, defaults, live_brokers, is_strict))
+    warnings: list[str] = []
+    if factor := effective_replication_factor(spec, defaults):
+        usable = set(live_brokers).difference(cordoned)
+        warnings += _availability_warnings(spec, factor, live_brokers, fenced, cordoned)
+        # Only a broker that is down can come back. For any other shortage, Kafka rejects the topic.
+        is_placeable = fenced is None or factor <= len(usable) + len(fenced)
+        in_sync = _initial_isr_size(spec, factor, live_brokers if spec.assignment else usable)
+        min_isr = effective_new_min_isr(spec, defaults)
+        warnings += _durability_warnings(
+            factor, min_isr, in_sync if is_placeable else factor, len(live_brokers), is_strict
+        )
+    partitions = len(spec.assignment or ()) or spec.partitions or defaults.partitions or 1
+    brokers = replica_brokers(spec.assignment or ()) or {*live_brokers, *(fenced or ())}.difference(cordoned)
+    warnings += _partition_count_warnings(partitions * (factor or 1), len(brokers))
+    warnings += format_risks(new_topic_risks(spec.configs))
+    if "." in spec.name and "_" in spec.name:
+        warnings.append("The name contains both '.' and '_', which can collide in Kafka's metric names.")
+    return tuple(warnings)
 
 
 def effective_replication_factor(spec: CreateTopic, defaults: TopicDefaults) -> int | None:
@@ -42,30 +64,73 @@ def effective_new_min_isr(spec: CreateTopic, defaults: TopicDefaults) -> int | N
     return int(text) if text.isascii() and text.isdigit() else None
 
 
-def _create_warnings(
-    spec: CreateTopic, defaults: TopicDefaults, live_brokers: Collection[int], is_strict: bool | None
+def _availability_warnings(
+    spec: CreateTopic,
+    factor: int,
+    live: Collection[int],
+    fenced: Collection[int] | None,
+    cordoned: Collection[int],
 ) -> Iterator[str]:
-    """Yield warnings about a new topic's replication factor, min ISR, replica assignment and name."""
-    factor, min_isr = effective_replication_factor(spec, defaults), effective_new_min_isr(spec, defaults)
-    if factor is not None and factor > len(live_brokers):
+    """Yield warnings about brokers that cannot take the topic's replicas, or cannot keep them in sync."""
+    assigned, usable = replica_brokers(spec.assignment or ()), len(set(live).difference(cordoned))
+    if closed := sorted(assigned.intersection(cordoned)):
+        yield f"Kafka will reject the replica assignment: {brokers_with_verb(closed)} cordoned."
+    if down := sorted(assigned.difference(live)):
+        yield f"The replica assignment uses unavailable brokers: {brokers_with_verb(down)} not up."
+    if assigned or factor <= usable:
+        return
+    shortage = f"the cluster has only {counted(len(live), 'broker')} up"
+    if closed := sorted(set(live).intersection(cordoned)):
+        shortage += f", and {brokers_with_verb(closed)} cordoned"
+    if fenced is None:
         yield (
-            f"Replication factor {factor} is too high: the cluster has only "
-            f"{counted(len(live_brokers), 'broker')} up."
+            f"Replication factor {factor} may be too high: {shortage}. If enough other brokers are registered, "
+            "their replicas start out of sync."
         )
+    elif factor > usable + len(fenced):
+        yield f"Replication factor {factor} is too high: {shortage}."
+    else:
+        subject = brokers_with_verb(sorted(fenced)).capitalize()
+        yield f"{subject} down, so each partition starts with only {usable} of {factor} replicas in sync."
+
+
+def _initial_isr_size(spec: CreateTopic, factor: int, usable: Collection[int]) -> int:
+    """Return the size of the smallest ISR that a partition of the new topic starts with."""
+    if spec.assignment:
+        return min(sum(broker in usable for broker in row) for row in spec.assignment)
+    return min(factor, len(usable))
+
+
+def _durability_warnings(
+    factor: int, min_isr: int | None, in_sync: int, brokers: int, is_strict: bool | None
+) -> Iterator[str]:
+    """Yield warnings about a new topic's replication factor and min ISR. It starts with `in_sync` replicas."""
     if factor == 1:
         yield (
             "With one replica, a partition is offline whenever its broker is down, and a disk failure loses its "
             "records."
         )
-    elif factor is not None and factor < _SAFE_REPLICAS and len(live_brokers) >= _SAFE_REPLICAS:
+    elif factor < _SAFE_REPLICAS <= brokers:
         yield f"Replication factor {factor} is below {_SAFE_REPLICAS}, the usual value for important data."
-    if factor and min_isr and (warning := min_isr_warning(factor, min_isr, is_strict=is_strict)):
+    if not min_isr:
+        return
+    is_curable = min_isr <= factor or is_strict is False
+    if is_curable and 0 < in_sync < min(min_isr, factor):
+        yield (
+            f"min.insync.replicas is {min_isr}, but a partition starts with only {counted(in_sync, 'replica')} in "
+            "sync: acks=all writes will fail until enough brokers are back."
+        )
+    elif warning := min_isr_warning(factor, min_isr, is_strict=is_strict):
         yield warning
-    unknown = sorted({broker for row in spec.assignment or () for broker in row} - set(live_brokers))
-    if unknown:
-        yield f"The replica assignment uses unavailable brokers: {brokers_with_verb(unknown)} not up."
-    if "." in spec.name and "_" in spec.name:
-        yield "The name contains both '.' and '_', which can collide in Kafka's metric names."
+
+
+def _partition_count_warnings(replicas: int, brokers: int) -> Iterator[str]:
+    """Warn if a topic alone has more replicas than its brokers usually hold in all."""
+    if brokers and (each := replicas // brokers) > _MANY_REPLICAS_PER_BROKER:
+        yield (
+            f"The topic adds about {each:,} replicas to each broker, and partitions cannot be removed. More than "
+            f"{_MANY_REPLICAS_PER_BROKER:,} can exhaust a broker's open files and memory maps, and slow its restarts."
+        )
 
 
 def min_isr_warning(factor: int, min_isr: int, *, is_strict: bool | None) -> str | None:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
+from ktui.adapters.changes._broker_availability import is_cordoned
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.changes.shell import format_create_command
@@ -22,7 +23,7 @@ from ktui.adapters.changes.topics.warnings import create_warnings
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.min_isr import min_isr_strictness
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.frozen import frozen
@@ -151,9 +152,15 @@ class CreateTopicForm(FormScreen):
         states = BrokerStates.from_snapshot(snapshot)
         if states.up is None:
             return command
-        is_strict = min_isr_strictness(broker.version for broker in snapshot.brokers)
+        down = {broker.id for broker in snapshot.brokers} - states.up
         warnings = create_warnings(
-            self._build_request(values), self._defaults, states.up, is_strict=is_strict
+            self._build_request(values),
+            self._defaults,
+            states.up,
+            is_strict=min_isr_strictness(broker.version for broker in snapshot.brokers),
+            # A broker that is down may or may not still be registered with a KRaft controller.
+            fenced=None if down and snapshot.mode is not Mode.ZOOKEEPER else (),
+            cordoned=[broker for broker, found in snapshot.sizes.directories.items() if is_cordoned(found)],
         )
         return (
             *(line(TextRun(f"▲ {safe(warning)}", Tone.WARN)) for warning in warnings),

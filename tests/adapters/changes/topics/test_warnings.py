@@ -4,6 +4,7 @@ import pytest
 
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.changes.topics.config_risks import config_warnings
 from ktui.adapters.changes.topics.warnings import create_warnings
 
 
@@ -26,3 +27,74 @@ def test_all_replicas_are_asked_for(min_isr: int, word: str) -> None:
         f"min.insync.replicas {word} the replication factor (2): acks=all writes will fail if one broker goes "
         "down."
     ]
+
+
+DEFAULTS = TopicDefaults(1, 3, 2)
+NEEDS_ALL = {"min.insync.replicas": "3"}
+
+
+@pytest.mark.parametrize(
+    ("key", "value"),
+    [
+        ("retention.bytes", "0"),
+        ("retention.ms", "7"),
+        ("segment.ms", "10"),
+        ("max.message.bytes", "10"),
+        ("unclean.leader.election.enable", "true"),
+    ],
+)
+def test_a_risky_config_gets_the_warning_of_a_change(key: str, value: str) -> None:
+    (risk,) = config_warnings({}, {key: value})
+    spec = CreateTopic("a", configs={key: value})
+    assert create_warnings(spec, DEFAULTS, (1, 2, 3)) == (f"{key}: {risk.text}",)
+
+
+@pytest.mark.parametrize(
+    "configs",
+    [
+        {},
+        {"retention.ms": "86400000", "retention.bytes": "-1", "min.insync.replicas": "2"},
+        {
+            "compression.type": "zstd",
+            "max.message.bytes": "10485760",
+            "unclean.leader.election.enable": "FALSE",
+        },
+        {"cleanup.policy": "compact", "retention.ms": "7"},
+        {"retention.ms": "soon"},
+    ],
+)
+def test_an_ordinary_topic_gets_no_warning(configs: dict[str, str]) -> None:
+    spec = CreateTopic("a", 100, 3, configs)
+    assert create_warnings(spec, DEFAULTS, (1, 2, 3, 4), fenced=(5,), cordoned=(4,)) == ()
+
+
+@pytest.mark.parametrize(("brokers", "warns"), [(3, True), (9, False)])
+def test_very_many_partitions_are_judged_per_broker(brokers: int, warns: bool) -> None:
+    warnings = create_warnings(CreateTopic("a", 9_000), DEFAULTS, range(brokers))
+    assert ["9,000 replicas" in warning for warning in warnings] == [True] * warns
+
+
+def test_a_topic_that_starts_below_its_min_isr_rejects_writes_at_once() -> None:
+    down, writes = create_warnings(CreateTopic("a", 1, 3, NEEDS_ALL), DEFAULTS, (1, 2), fenced=(3,))
+    assert down.startswith("Broker 3 is down")
+    assert "2 of 3 replicas in sync" in down
+    assert "writes will fail until" in writes
+    assert create_warnings(CreateTopic("a", 1, 3), DEFAULTS, (1, 2), fenced=(3,)) == (down,)
+    unsure, same = create_warnings(CreateTopic("a", 1, 3, NEEDS_ALL), DEFAULTS, (1, 2), fenced=None)
+    assert ("may be too high" in unsure, same) == (True, writes)
+
+
+def test_the_worst_partition_of_an_assignment_decides_about_writes() -> None:
+    spec = CreateTopic("a", configs=NEEDS_ALL, assignment=((1, 2, 4), (1, 2, 3)))
+    assert "only 2 replicas in sync" in create_warnings(spec, DEFAULTS, (1, 2, 4), fenced=(3,))[-1]
+
+
+def test_a_topic_that_cannot_be_placed_does_not_wait_for_brokers() -> None:
+    (warning,) = create_warnings(CreateTopic("a", 1, 3), DEFAULTS, (1,))
+    assert "is too high" in warning
+
+
+@pytest.mark.parametrize("spec", [CreateTopic("a", 1, 3), CreateTopic("a", assignment=((1, 2, 3),))])
+def test_a_cordoned_broker_that_the_topic_needs_is_named(spec: CreateTopic) -> None:
+    (warning,) = create_warnings(spec, DEFAULTS, (1, 2, 3), cordoned=(3,))
+    assert "broker 3 is cordoned" in warning

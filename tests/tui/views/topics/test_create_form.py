@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
 from ktui.tui.views.topics.create_topic import CreateTopicForm
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
@@ -44,3 +47,11 @@ async def test_prefilled_configs_are_not_hidden() -> None:
     async with console(small(), size=(160, 45)) as ui:
         await open_form(ui, CreateTopic("fresh", 1, 3, {"segment.ms": "60000"}))
         assert "segment.ms=60000" in ui.line_with("Other configs")
+
+
+async def test_the_form_warns_about_a_risky_config_and_a_cordoned_broker() -> None:
+    sizes = DiskSizes(directories={3: (LogDirUsage("/data", None, 100, 50, is_cordoned=True),)})
+    async with console(replace(small(), sizes=sizes), size=(160, 45)) as ui:
+        await open_form(ui, CreateTopic("fresh", 1, 3, {"retention.bytes": "0"}))
+        assert "broker 3 is cordoned" in ui.text
+        assert "▲ retention.bytes: " in ui.text
