@@ -38,7 +38,7 @@ SHARDS: Final = {
     "groups": integration("group* kinds_of_group_problems lag newer_groups open_transactions"),
     "metadata": integration(
         "controller_moves events first_address metadata_log* migration nobody_decides questions rates reaction"
-        " record request_counts truth zookeeper_source"
+        " placement_map record request_counts truth zookeeper_source"
     ),
     "problems": integration(
         "all_clusters false_all_clear full_disk kinds_of_connector_problems kinds_of_problems* start_order"

@@ -31,6 +31,25 @@ NOT_PREFERRED = "*"
 """The suffix for a leader that is not the preferred replica."""
 
 
+class _ReplicaState(StrEnum):
+    """The state that is shown for one replica."""
+
+    DOWN = "down"
+    SILENT = "silent"
+    IN_SYNC = "in-sync"
+    ADDING = "adding"
+    LAGGING = "lagging"
+
+
+_REPLICA_MARKS = {
+    _ReplicaState.DOWN: (GONE, Tone.BAD),
+    _ReplicaState.SILENT: (SILENT, Tone.WARN),
+    _ReplicaState.IN_SYNC: ("", Tone.MUTED),
+    _ReplicaState.ADDING: (LAGS, Tone.MUTED),
+    _ReplicaState.LAGGING: (LAGS, Tone.WARN),
+}
+
+
 class ChangedPart(StrEnum):
     """A partition attribute that is highlighted when it changes."""
 
@@ -122,12 +141,29 @@ def leader_cell(partition: Partition, changed: frozenset[ChangedPart] = frozense
 
 def leader_column_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> Cell:
     """Format a leader for a right-aligned column, with a mark if it is not preferred and a gap before the replicas."""
-    is_displaced = (
-        partition.is_loaded
-        and partition.replicas
-        and partition.leader not in (NO_LEADER, partition.replicas[0])
-    )
-    return leader_cell(partition, changed), TextRun(f"{NOT_PREFERRED} " if is_displaced else "  ", Tone.WARN)
+    mark = f"{NOT_PREFERRED} " if _is_displaced(partition) else "  "
+    return leader_cell(partition, changed), TextRun(mark, Tone.WARN)
+
+
+def _is_displaced(partition: Partition) -> bool:
+    """Return whether a partition has a leader other than its preferred replica."""
+    is_known = partition.is_loaded and bool(partition.replicas)
+    return is_known and partition.leader not in (NO_LEADER, partition.replicas[0])
+
+
+def _replica_state(
+    partition: Partition, broker: int, states: BrokerStates, topic: Topic | None
+) -> _ReplicaState:
+    """Return the state that is shown for one replica of a loaded partition."""
+    # Kafka keeps the last member in the ISR even when it is dead.
+    is_handing_over = broker in states.stopping and broker in partition.isr
+    if (states.is_down(broker) and not is_handing_over) or broker in (partition.offline or ()):
+        return _ReplicaState.DOWN
+    if broker in states.silent:
+        return _ReplicaState.SILENT
+    if broker in partition.isr:
+        return _ReplicaState.IN_SYNC
+    return _ReplicaState.ADDING if _is_copying(topic, partition) else _ReplicaState.LAGGING
 
 
 def replicas_cell(partition: Partition, states: BrokerStates, topic: Topic | None = None) -> Cell:
@@ -139,16 +175,8 @@ def replicas_cell(partition: Partition, states: BrokerStates, topic: Topic | Non
     runs: list[TextRun] = []
     for position, broker in enumerate(partition.replicas):
         gap = " " if position else ""
-        # Kafka keeps the last member in the ISR even when it is dead.
-        is_handing_over = broker in states.stopping and broker in partition.isr
-        if (states.is_down(broker) and not is_handing_over) or broker in (partition.offline or ()):
-            runs.append(TextRun(f"{gap}{broker}{GONE}", Tone.BAD))
-        elif broker in states.silent:
-            runs.append(TextRun(f"{gap}{broker}{SILENT}", Tone.WARN))
-        elif broker in partition.isr:
-            runs.append(TextRun(f"{gap}{broker}", Tone.MUTED))
-        else:
-            runs.append(TextRun(f"{gap}{broker}{LAGS}", _lagging_tone(topic, partition)))
+        suffix, tone = _REPLICA_MARKS[_replica_state(partition, broker, states, topic)]
+        runs.append(TextRun(f"{gap}{broker}{suffix}", tone))
     return TextRun(runs[0].text, runs[0].tone, value=partition.replicas), *runs[1:]
 
 
@@ -166,8 +194,12 @@ def isr_cell(
 
 def _lagging_tone(topic: Topic | None, partition: Partition) -> Tone:
     """Return the tone for replicas outside the ISR, which are no problem if a reassignment is adding them."""
-    is_healthy = topic is not None and partition_state(topic, partition, None) is State.REASSIGNING
-    return Tone.MUTED if is_healthy else Tone.WARN
+    return Tone.MUTED if _is_copying(topic, partition) else Tone.WARN
+
+
+def _is_copying(topic: Topic | None, partition: Partition) -> bool:
+    """Return whether a partition lacks only the replicas that a reassignment is adding."""
+    return topic is not None and partition_state(topic, partition, None) is State.REASSIGNING
 
 
 def epoch_cell(partition: Partition) -> TextRun:

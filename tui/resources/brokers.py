@@ -136,6 +136,8 @@ RESOURCE_TYPE: Final = ResourceType(
                "metadata.version, feature levels, inter.broker.protocol.version"),
         Screen("broker-settings", "brokers.settings_view.BrokerSettingsView", "", "", ("broker-settings",),
                short="configs", under="brokers"),
+        Screen("placement", "partitions._placed.PlacedPartitionsView", "", "", ("brokers", "topics"),
+               under="brokers"),
     ),
     (
         Command("leaders-only", "l", "leaders only", "show only partitions this broker leads", HelpGroup.SHOWING,

@@ -41,6 +41,7 @@ SCREEN_PATTERNS: Final = {
     "moves": "No reassignments are in progress",
     "broker": r"Broker \d +127\.0\.0\.1:\d+ +up",
     "may-stop": r"Broker \d: unknown",
+    "placement": r"All topics on broker \d+ +\d+ partition",
     "broker-settings": r"Broker \d configs +\d+ configs",
     "group": r"lag 3 ",
     "why": "3 records are waiting",
@@ -88,6 +89,7 @@ async def visit_every_screen(address: str, broker: int, expected: Mapping[str, s
     subjects: dict[str, str | int] = dict.fromkeys(("topic", "tail", "chart", "dlq"), "orders")
     subjects |= dict.fromkeys(("group", "why", "group-history"), GROUP)
     subjects |= {"broker": broker, "broker-settings": broker, "log-levels": broker, "may-stop": str(broker)}
+    subjects["placement"] = str(broker)
     subjects["connector"] = "sink"
     feed: Any = Feed(target(address))
     app = KtuiApp(feed, ConsoleSettings(name="compatible"))

@@ -68,6 +68,7 @@ SUBJECTS: Final[Mapping[str, str | int]] = {
     "topic": "orders",
     "broker": 1,
     "broker-settings": 1,
+    "placement": "1",
     "log-levels": 1,
     "group": "billing",
     "why": "billing",

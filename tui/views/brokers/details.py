@@ -78,7 +78,7 @@ class BrokerDetails:
             replica_sizes = snapshot.sizes.replicas.get(self.broker, {})
             if largest := (yield from self._largest_topic_lines(replica_sizes, width, height - len(header))):
                 return (*header, *largest)
-        if not partitions.count:
+        if not partitions.count or height - len(header) < 2:  # Column titles alone would say nothing.
             return header
         states = BrokerStates.from_snapshot(snapshot)
         is_truncated = is_unhealthy and partitions.count >= MAX_UNHEALTHY_PARTITIONS

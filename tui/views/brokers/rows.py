@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
@@ -29,6 +30,8 @@ from ktui.widgets.charts.share_bar import share_bar
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, TextRun, Tone, line
 
+_PERCENT_WIDTH: Final = 5
+
 
 def leaders_bar_width(spark_width: int) -> int:
     """Return the width of the LEADERS bar for a sparkline width, or 0 if the terminal is too narrow for it."""
@@ -40,11 +43,25 @@ def disk_bar_width(spark_width: int) -> int:
     return max(0, spark_width // 2 - 1)
 
 
+def _gauge_column(number_column: ColumnSpec, bar_width: int) -> ColumnSpec:
+    """Widen a column for a bar. As with sparklines, the title is above the number and the bar follows it."""
+    if not bar_width:
+        return number_column
+    title = number_column.title.rjust(number_column.width) + " " * bar_width
+    return replace(number_column, title=title, width=len(title))
+
+
+def _gauge(value: TextRun, share: float | None, bar_width: int, tone: Tone = Tone.ACCENT) -> Line:
+    """Return the cell for a `_gauge_column`, whose bar includes the space after the number."""
+    return (value, TextRun(" "), *share_bar(share, bar_width - 1, tone)) if bar_width else (value,)
+
+
 def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec, ...]:
     """Return the broker table's columns.
 
     `has_counters` adds the outgoing rate and the idle ratio, which only the brokers' own metrics provide.
     """
+    disk_width = _PERCENT_WIDTH if disk_bar_width(spark_width) else len(DENIED)
     metric_columns = (
         ColumnSpec("bytes-out", "OUT/S", 7, Align.RIGHT, rank=3, label="bytes out/s"),
         ColumnSpec("idle", "IDLE", 5, Align.RIGHT, rank=4, unit="ratio"),
@@ -55,18 +72,14 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
         ColumnSpec("rack", "RACK", 12, min_width=6, rank=7),
         ColumnSpec("state", "STATE", 14, holds_status=True),
         ColumnSpec("since", "SINCE", 8, rank=9),
-        ColumnSpec("leaders", "LEADERS", leaders_bar_width(spark_width) + 7, Align.RIGHT),
+        _gauge_column(ColumnSpec("leaders", "LEADERS", 7, Align.RIGHT), leaders_bar_width(spark_width)),
         ColumnSpec("replicas", "REPLICAS", 8, Align.RIGHT, rank=3),
         ColumnSpec("out", "OUT OF SYNC", 11, Align.RIGHT),
         ColumnSpec("skew", "LEADER SKEW", 11, Align.RIGHT, rank=6, label="skew", unit="ratio"),
         ColumnSpec("size", "SIZE", 5, Align.RIGHT, rank=1, unit="bytes"),
-        ColumnSpec(
-            "disk",
-            "DISK",
-            max(len(DENIED), disk_bar_width(spark_width) + 5),
-            Align.RIGHT,
-            rank=1,
-            unit="used ratio",
+        _gauge_column(
+            ColumnSpec("disk", "DISK", disk_width, Align.RIGHT, rank=1, unit="used ratio"),
+            disk_bar_width(spark_width),
         ),
         ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4, unit="bytes"),
         rates.message_rate_column(spark_width),
@@ -177,11 +190,14 @@ class _LeaderTotals:
 
     all: int
     brokers: int
+    most: int
+    """The most partitions that one broker leads, which fill the LEADERS bar."""
 
     @staticmethod
     def from_snapshot(snapshot: ClusterSnapshot) -> _LeaderTotals:
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
-        return _LeaderTotals(sum(snapshot.shares[id].leaders for id in up if id in snapshot.shares), len(up))
+        led = [snapshot.shares[id].leaders for id in up if id in snapshot.shares]
+        return _LeaderTotals(sum(led), len(up), max(led, default=0))
 
     def skew(self, led: int) -> TextRun:
         """Format the deviation of a broker's leader count from the average as a signed percentage."""
@@ -274,14 +290,14 @@ def _partition_count_cells(
 ) -> tuple[Cell, ...]:
     """Return a broker's LEADERS, REPLICAS, OUT OF SYNC and SKEW cells."""
     if not snapshot.knows_topics:
-        return (TextRun(UNKNOWN),) * 4
+        return _gauge(TextRun(UNKNOWN), None, bar_width), *(TextRun(UNKNOWN),) * 3
     share = snapshot.shares.get(broker.id, BrokerShare())
     out_of_sync = share.replicas - share.in_sync
     is_up = broker.state is BrokerState.UP
     skew = leaders.skew(share.leaders) if is_up else TextRun("-", Tone.MUTED)
-    leader_share = share.leaders / leaders.all if leaders.all else 0.0
+    leader_share = share.leaders / leaders.most if leaders.most else 0.0
     return (
-        (*share_bar(leader_share, bar_width), TextRun(f"{number(share.leaders):>7}", value=share.leaders)),
+        _gauge(TextRun(number(share.leaders), value=share.leaders), leader_share, bar_width),
         TextRun(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
         TextRun(
             number(out_of_sync) if snapshot.knows_replicas else UNKNOWN,
@@ -297,7 +313,8 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tu
     disk = total_disk_space(directories.get(broker.id)) if broker.state is BrokerState.UP else None
     if disk is None:
         mark = missing_value_text(snapshot, LOG_DIRECTORIES, broker_location(broker.id))
-        return TextRun(mark, Tone.MUTED), TextRun(UNKNOWN, Tone.MUTED)
+        text = mark.rjust(_PERCENT_WIDTH).ljust(_PERCENT_WIDTH + bar_width) if bar_width else mark
+        return TextRun(text, Tone.MUTED), TextRun(UNKNOWN, Tone.MUTED)
     used = 1 - disk.usable / disk.total if disk.total else 0.0
     tone = (
         Tone.BAD
@@ -306,7 +323,7 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tu
         if used >= DISK_USAGE_THRESHOLDS[1]
         else Tone.GOOD
     )
-    cell = (*share_bar(used, bar_width, tone), TextRun(f"{disk.used_percent:>5}", value=used))
+    cell = _gauge(TextRun(disk.used_percent, value=used), used, bar_width, tone)
     return cell, size_cell(disk.usable, Tone.MUTED)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import ClassVar, Final
 
-from textual import on
+from textual import events, on
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import BrokerState
@@ -23,20 +23,27 @@ from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.latency import slow_brokers_text
 from ktui.tui.views.balance.banner import BalanceBanner
 from ktui.tui.views.brokers import rows as brokers
+from ktui.tui.views.brokers._placement.panel import PlacementMap
 from ktui.tui.views.brokers.details import BrokerDetails
-from ktui.tui.views.detailed_table import DetailedTableView
+from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailedTableView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.widgets.lines.lines_panel import LinesPanel
-from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable
 from ktui.widgets.tables.rows import Row, RowModel, TupleModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 _RESPONSE_AT: Final = [column.key for column in brokers.COLUMNS].index("leaders")
+_MIN_HEIGHT_FOR_MAP: Final = 14
+_TABLE_SHARE_ABOVE_MAP: Final = 0.4
+_MIN_MAP_HEIGHT: Final = 9
+"""The height that the map keeps before the details get any, unless it needs less."""
+_DETAILS_SHARE: Final = 0.25
+_MIN_DETAILS_HEIGHT: Final = 3
 
 
 class BrokersView(DetailedTableView):
-    """A table of brokers with their state, load and disk usage, and the selected broker's details below it."""
+    """A table of brokers with their state, load and disk usage, above the placement map and the details."""
 
     ABOUT = HelpPage(
         "Broker states, the active controller and the balance of load.",
@@ -47,11 +54,15 @@ class BrokersView(DetailedTableView):
             ("LEADER SKEW", "how far the broker's leader count is from the average"),
             ("SIZE", "total size of the broker's replicas"),
             ("DISK FREE", "disk usage and free space of the log directories"),
+            ("● ■ ·", "map: leader, leader that is not preferred, in sync"),
+            ("! ✕ → ?", "map: out of sync, down, being added, unknown"),
+            ("━━──", "map: leaders and followers, scaled to fit the column"),
             ("missing", "has replicas or was seen earlier, but is not responding"),
             ("fenced", "running, but not allowed to lead partitions"),
         ),
         (
             ("open", "show the broker's partitions, largest first"),
+            ("next-tab", "switch between the table and the placement map"),
             ("why-here", "find out if the broker is slow, and why"),
             ("describe", "show the broker's configs and log directories"),
             ("history", "show the broker's events"),
@@ -61,6 +72,7 @@ class BrokersView(DetailedTableView):
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "partitions",
+        "next-tab": "map",
         "may-stop": "safe to stop?",
         "move": "reassign",
         "balance": "balance",
@@ -82,6 +94,7 @@ class BrokersView(DetailedTableView):
         super().__init__(state)
         self._controllers = LinesPanel(classes="footnote")
         self._balance = BalanceBanner(state)
+        self._map = PlacementMap(state, self.table.move_to_key)
         self._details: BrokerDetails | None = None
         self._order: Sequence[int] = ()
         self._ordered_by: tuple[str, bool] | None = None
@@ -96,7 +109,79 @@ class BrokersView(DetailedTableView):
         super().show_location(place)
 
     def content(self) -> Sequence[Widget]:
-        return (self._balance, self.table, self.detail_panel, self._controllers)
+        return (self._balance, self.table, self._map, self.detail_panel, self._controllers)
+
+    def focus_content(self) -> None:
+        (self._map.grid if self._map.is_active else self.table).focus()
+
+    def _start_over(self) -> None:
+        self._map.set_filter("")
+        self._activate(is_map=False)
+
+    def _activate(self, *, is_map: bool) -> None:
+        """Direct the keys to the map or to the table."""
+        if is_map != self._map.is_active:
+            self._map.set_active(is_map)
+            if not is_map:
+                self._map.select_broker(self.table.cursor_key)
+            self.focus_content()
+            self.update_view()
+
+    def on_descendant_focus(self, event: events.DescendantFocus) -> None:
+        """Follow a click into the map or the table."""
+        if event.widget.has_focus:
+            self._activate(is_map=event.widget is self._map.grid)
+
+    @on(BigTable.Highlighted)
+    def _show_broker_in_map(self) -> None:
+        if not self._map.is_active:
+            self._map.select_broker(self.table.cursor_key)
+
+    @property
+    def _has_map(self) -> bool:
+        snapshot = self.state.snapshot
+        return bool(snapshot.brokers and snapshot.topics) and self.size.height >= _MIN_HEIGHT_FOR_MAP
+
+    def _update_layout(self) -> None:
+        """Divide the height between the table, the map and the details. The cursor never changes the division."""
+        if not self.size.height:  # The view is hidden, and will be resized when it reappears.
+            return
+        self._map.display = self._has_map
+        if not self._has_map:
+            self._activate(is_map=False)
+            super()._update_layout()
+            return
+        others = (self.title_line, self._balance, self._controllers, self.fault_panel)
+        height = self.size.height - sum(
+            max(1, each.outer_size.height) + each.styles.margin.height for each in others if each.display
+        )
+        rows = HEADER_HEIGHT + max(2, self.table.listed_rows.count) + SPACER_HEIGHT
+        unused = height - self._map.full_height - SPACER_HEIGHT - _details_height(height)
+        table = min(rows, max(round(_TABLE_SHARE_ABOVE_MAP * height), unused))
+        free = height - table
+        details = max(
+            free - self._map.full_height - SPACER_HEIGHT, min(free - _MIN_MAP_HEIGHT, _details_height(free))
+        )
+        self.detail_panel.display = details >= _MIN_DETAILS_HEIGHT and self.table.cursor_key is not None
+        self.table.styles.height = table
+        self._map.styles.height = free - details if self.detail_panel.display else "1fr"
+        self._map.update_map()
+        self._refresh_details()
+
+    @property
+    def filter_text(self) -> str:
+        return (self._map if self._map.is_active else self).name_filter.text
+
+    def filter_remark(self) -> Line:
+        return (self._map if self._map.is_active else self).name_filter.remark
+
+    def set_filter(self, text: str) -> None:
+        """Filter the map's topics while the map is active, and otherwise the brokers."""
+        if self._map.is_active:
+            self._map.set_filter(text)
+            self.show_title()
+        else:
+            super().set_filter(text)
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected broker incrementally."""
@@ -154,7 +239,8 @@ class BrokersView(DetailedTableView):
     def priority_keys(self) -> Mapping[str, str]:
         """Return the key bar's commands, with the diagnosis first while a broker is slow."""
         has_slow_broker = any(each.is_slow for each in self.cluster_state.latency.brokers.values())
-        return {"why-here": "latency", **self.KEYS} if has_slow_broker else self.KEYS
+        keys = {**self.KEYS, "next-tab": "brokers"} if self._map.is_active else self.KEYS
+        return {"why-here": "latency", **keys} if has_slow_broker else keys
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows with the matching columns. After the screen opens, select a newly unhealthy broker."""
@@ -195,6 +281,8 @@ class BrokersView(DetailedTableView):
     def offered_commands(self) -> frozenset[str]:
         """Return the commands for the table and the whole cluster, plus the commands for the selected broker."""
         offered = super().offered_commands() | {"elect", "balance"}
+        if self._map.display:
+            offered |= {"next-tab", "previous-tab"}
         if self._balance.has_balance:
             offered |= {"cancel-balance"}
         if isinstance(self.table.cursor_key, int):
@@ -202,10 +290,12 @@ class BrokersView(DetailedTableView):
         return offered
 
     def run_command(self, name: str) -> None:
-        """Handle `describe` by opening the selected broker's configs, and delegate other commands."""
+        """Open the selected broker's configs, or switch between the table and the map."""
         key = self.table.cursor_key
         if name == "describe" and isinstance(key, int):
             self.post_message(Navigate(Location(ScreenName.BROKER_SETTINGS, key)))
+        elif name in ("next-tab", "previous-tab"):
+            self._activate(is_map=not self._map.is_active)
         else:
             super().run_command(name)
 
@@ -235,6 +325,10 @@ class BrokersView(DetailedTableView):
         event.stop()
         if isinstance(event.key, int):
             self.post_message(Navigate(Location(ScreenName.BROKER, event.key)))
+
+
+def _details_height(free: int) -> int:
+    return max(_MIN_DETAILS_HEIGHT, round(_DETAILS_SHARE * free))
 
 
 def _response_spark_width(spark_width: int) -> int:
