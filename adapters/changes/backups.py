@@ -22,6 +22,7 @@ from ktui.adapters.backups.backup import (
 from ktui.adapters.backups.group_offsets import read_topic_groups
 from ktui.adapters.backups.verification import Progress, verify_backup
 from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -30,6 +31,7 @@ from ktui.adapters.changes.topic_checks import require_topic
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.client import all_values
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
+from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._running_work import RunningWork, track
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError
@@ -45,9 +47,17 @@ async def back_up_by_name(
     return await back_up_topic(admin.client, topic, options, topic_bytes=size, progress=progress)
 
 
-def _track_backup(name: str, path: Path) -> AbstractContextManager[RunningWork]:
+def _last_backup(cluster_id: str | None, name: str) -> LastAttempt:
+    return LastAttempt(default_state_folder(), "back-up-topic", cluster_id, name)
+
+
+def _track_backup(name: str, path: Path, last_attempt: LastAttempt) -> AbstractContextManager[RunningWork]:
     """List a backup as running work. The backup before a deletion is part of that change instead."""
-    return track(f"Back up topic: {name}", lambda: f"Interrupted: no backup of {name} was written to {path}.")
+    return track(
+        f"Back up topic: {name}",
+        lambda: f"Interrupted: no backup of {name} was written to {path}.",
+        last_attempt,
+    )
 
 
 def plan_backup(

@@ -13,7 +13,7 @@ from typing import Any, Final
 from ktui.adapters.changes._user_sources import shared_user_sources
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_folder
-from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.change import Change, ChangeSubject
 from ktui.adapters.changes.evidence import evaluate_evidence, with_message
 from ktui.adapters.changes.guard import (
     ChangeGuard,
@@ -42,6 +42,7 @@ from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._running_work import RunningWork, track
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (
@@ -158,7 +159,12 @@ class ChangeExecutor:
         needs = operation.required_permissions(draft.change)
         with optional_reads_timeout(self._target.timeout_s):
             missing = await missing_permissions(self.admin, needs, operation.not_done_text(draft.change))
-        return self._complete_plan(draft, identity, missing)
+        plan = self._complete_plan(draft, identity, missing)
+        reminder = self._last_attempt(plan.operation, plan.cluster_id, plan.subject).reminder()
+        return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
+
+    def _last_attempt(self, operation: str, cluster_id: str | None, subject: ChangeSubject) -> LastAttempt:
+        return LastAttempt(self.state_folder, operation, cluster_id, subject.kind.value, *subject.names)
 
     async def refusals(self, change: Change) -> tuple[GuardRefusal, ...]:
         """Return the guard objections and missing permissions for a change that cannot be planned yet."""
@@ -282,7 +288,8 @@ class ChangeExecutor:
             )
 
         title = f"{plan.operation.replace('-', ' ').capitalize()}: {plan.subject.text}"
-        with track(title, message) as stages.work:
+        last_attempt = self._last_attempt(plan.operation, plan.cluster_id, plan.subject)
+        with track(title, message, None if operation._has_journal else last_attempt) as stages.work:
             try:
                 yield stages
             except asyncio.CancelledError:
@@ -314,6 +321,10 @@ class ChangeExecutor:
             await asyncio.to_thread(_delete_definitions, saved_to)
             raise
         self._on_done(plan.change)
+        for deleted in plan.definitions if outcome.is_done else ():
+            self._last_attempt(
+                plan.operation, plan.cluster_id, ChangeSubject.topics(deleted.name)
+            ).forget_subject()
         notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
         notes = tuple(with_connection_args(note, self._target) for note in notes)
         file = outcome.rollback_path

@@ -186,6 +186,8 @@ class Operation(ABC, Generic[C]):
     """Whether the cluster can validate the change without applying it."""
     reads_snapshot: ClassVar[bool] = False
     """Whether `plan` reads `PlanContext.snapshot`. Only then does the CLI wait for the full cluster metadata."""
+    _has_journal: ClassVar[bool] = False
+    """Whether the operation keeps its own record of an interrupted run, and explains it in the next plan."""
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
         """Return extra form hints by field name, based on the current cluster metadata."""

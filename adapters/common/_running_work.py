@@ -11,7 +11,10 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+if TYPE_CHECKING:
+    from ktui.adapters.common._last_attempt import LastAttempt
 
 _GRACE_S: Final = 4.0
 """The time that cancelled work has to end an open transaction and to write its audit line."""
@@ -34,6 +37,7 @@ class RunningWork:
     """The action and its object, such as `Restore topic: orders`."""
     message: Callable[[], str]
     """Returns what an interruption would leave behind at this point, starting with "Interrupted"."""
+    last_attempt: LastAttempt | None = None
     progress: str = ""
     cancel: Callable[[], object] = lambda: None
     thread: threading.Thread = field(default_factory=threading.current_thread)
@@ -49,11 +53,16 @@ _UNREPORTED: Final[deque[Interruption]] = deque(maxlen=_MAX_UNREPORTED)
 
 
 @contextmanager
-def track(title: str, message: Callable[[], str]) -> Iterator[RunningWork]:
-    """List the block as running work. If its task is cancelled, keep the report for `take_interruptions`."""
+def track(
+    title: str, message: Callable[[], str], last_attempt: LastAttempt | None = None
+) -> Iterator[RunningWork]:
+    """List the block as running work. If its task is cancelled, keep the report for `take_interruptions`.
+
+    `last_attempt` keeps the report beyond this process, until a later attempt finishes.
+    """
     import asyncio  # Slow to import, and the console loads this module before its first frame.
 
-    work, is_cancelled = RunningWork(title, message), False
+    work, is_cancelled = RunningWork(title, message, last_attempt), False
     with suppress(RuntimeError):  # A plain thread has no task to cancel.
         if (task := asyncio.current_task()) is not None:
             # A second cancellation would interrupt the cleanup.
@@ -67,6 +76,9 @@ def track(title: str, message: Callable[[], str]) -> Iterator[RunningWork]:
     except asyncio.CancelledError:
         is_cancelled = True
         raise
+    else:
+        if last_attempt is not None:
+            last_attempt.forget()
     finally:
         _remove(work, is_interrupted=is_cancelled)
 
@@ -105,4 +117,6 @@ def _remove(work: RunningWork, *, is_interrupted: bool) -> None:
             _RUNNING.remove(work)
             _CHANGED.notify_all()
             if is_interrupted:
-                _UNREPORTED.append(work.interruption())
+                _UNREPORTED.append(interruption := work.interruption())
+                if work.last_attempt is not None:
+                    work.last_attempt.save(interruption.message)

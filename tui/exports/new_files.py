@@ -8,6 +8,7 @@ from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import TextIO
 
+from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._partial_files import PartialFile
 from ktui.adapters.common._running_work import RunningWork, track
 from ktui.tui.text.sanitise import safe
@@ -21,9 +22,15 @@ def open_private(path: str, flags: int) -> int:
     return os.open(path, flags, 0o600)
 
 
+def _last_export() -> LastAttempt:
+    from ktui.adapters.changes.audit import default_state_folder  # Screens load without the code for changes.
+
+    return LastAttempt(default_state_folder(), "export")
+
+
 def _track_export(path: Path) -> AbstractContextManager[RunningWork]:
     """List an export as running work."""
-    return track(f"Export: {path.name}", lambda: f"Interrupted: {path.name} was not written.")
+    return track(f"Export: {path.name}", lambda: f"Interrupted: {path.name} was not written.", _last_export())
 
 
 @contextmanager

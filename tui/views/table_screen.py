@@ -19,6 +19,7 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.sort_argument import parse_sort_argument
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted, number
+from ktui.tui.text.sanitise import safe
 from ktui.tui.views.messages import OthersInSight, Say
 from ktui.tui.views.table_arranger import TableArranger
 from ktui.tui.views.view import View
@@ -350,9 +351,11 @@ class TableScreen(View):
 
     async def _export_table(self, path: Path) -> None:
         """Write the table in time slices, and report the result in a notification."""
-        from ktui.tui.exports.new_files import _track_export
+        from ktui.tui.exports.new_files import _last_export, _track_export
         from ktui.tui.exports.table_file import export_table
 
+        if reminder := _last_export().reminder():
+            self.notify(safe(reminder), severity="warning", markup=False)
         priority, columns = InputPriority(self), self.active_table.columns
         with _track_export(path):
             rows = await priority.run(self.exported_rows())

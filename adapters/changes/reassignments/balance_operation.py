@@ -50,6 +50,7 @@ class BalanceOperation(Operation[C]):
     """
 
     spares_internal = False
+    _has_journal = True
 
     def subject(self, change: C) -> ChangeSubject:
         return ChangeSubject(SubjectKind.CLUSTER)

@@ -6,7 +6,7 @@ import contextlib
 import json
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import field
 from datetime import UTC, datetime
 from pathlib import Path
@@ -115,18 +115,26 @@ def newest_definition(folder: Path, name: str | None, cluster_id: str | None) ->
 
     Raises ConfigError if the newest file for that name is corrupt, rather than falling back to an older one.
     """
-    path = _newest_file(folder, name, cluster_id)
+    path = next(_saved_files(folder, name, cluster_id), None)
     return None if path is None else load_definition(path)
 
 
 def newest_backup(folder: Path, name: str, cluster_id: str | None) -> Path | None:
-    """Return the backup that was taken when the topic was last deleted, or None if there was none."""
-    path = _newest_file(folder, name, cluster_id)
-    backup = None if path is None else _read_json_object(path).get("backup")
-    return Path(backup) if isinstance(backup, str) else None
+    """Return the newest existing backup from a deletion of the topic, even if a later deletion took none.
+
+    If none exists, return the path that the last deletion recorded, or None if it took no backup.
+    """
+    backups: list[Path | None] = []
+    with contextlib.suppress(ConfigError):  # A corrupt older definition must not hide the newer ones.
+        for path in _saved_files(folder, name, cluster_id):
+            backup = _read_json_object(path).get("backup")
+            backups.append(Path(backup) if isinstance(backup, str) else None)
+    existing = [backup for backup in backups if backup is not None and os.access(backup, os.F_OK)]
+    return next(iter(existing or backups), None)
 
 
-def _newest_file(folder: Path, name: str | None, cluster_id: str | None) -> Path | None:
+def _saved_files(folder: Path, name: str | None, cluster_id: str | None) -> Iterator[Path]:
+    """Yield this cluster's definition files of the named topic (or of any topic), newest first."""
     files = sorted(folder.glob("*.json"), key=lambda path: path.stat().st_mtime_ns, reverse=True)
     for path in files:
         try:
@@ -137,8 +145,7 @@ def _newest_file(folder: Path, name: str | None, cluster_id: str | None) -> Path
                 load_definition(path)
             continue
         if is_wanted:
-            return path
-    return None
+            yield path
 
 
 def _read_json_object(path: Path) -> dict[str, Any]:

@@ -14,7 +14,7 @@ from msgspec import to_builtins
 from ktui.adapters.backups.backup import BackupOptions, backup_warnings, check_destination
 from ktui.adapters.backups.file_format import Header, Trailer
 from ktui.adapters.backups.verification import verify_backup
-from ktui.adapters.changes.backups import _track_backup, back_up_by_name
+from ktui.adapters.changes.backups import _last_backup, _track_backup, back_up_by_name
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan
@@ -57,7 +57,10 @@ async def _back_up(target: ConnectionConfig, name: str, options: BackupOptions, 
     check_destination(options.path)
     async with open_cluster(target, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
-        with _track_backup(name, options.path), terminal_progress() as show:
+        last_attempt = _last_backup((await cluster.operator.admin.identity()).cluster_id, name)
+        if reminder := last_attempt.reminder():
+            print_note(safe(reminder))
+        with _track_backup(name, options.path, last_attempt), terminal_progress() as show:
             show(f"Backing up {name}: reading offsets")
             result = await back_up_by_name(
                 cluster.operator.admin,

@@ -603,7 +603,10 @@ class TailView(View):
         return True
 
     async def _export(self, spec: TailSpec, snapshot: TailSnapshot, *, as_csv: bool) -> None:
+        from ktui.tui.exports.new_files import _last_export
         from ktui.tui.views.tail.export_matches import export_matches
 
+        if reminder := _last_export().reminder():
+            self.notify(safe(reminder), severity="warning", markup=False)
         self.post_message(Say(f"Exporting all matches. Press {self.state.key('stop-reading')} to cancel."))
         self.post_message(Say(await export_matches(self.state, spec, snapshot, as_csv=as_csv)))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import time
 from collections.abc import Awaitable
 from functools import partial
 from pathlib import Path
@@ -18,7 +19,7 @@ from ktui.adapters.backups.backup import (
 )
 from ktui.adapters.backups.file_reader import file_stamp
 from ktui.adapters.backups.verification import Progress, VerifiedBackup, verify_backup
-from ktui.adapters.changes.backups import _track_backup, back_up_by_name
+from ktui.adapters.changes.backups import _last_backup, _track_backup, back_up_by_name
 from ktui.adapters.changes.operations.restore_topic import RestoreTopicOperation
 from ktui.adapters.changes.restores.request import RestoreTopic
 from ktui.adapters.common.errors import AdapterError, ConfigError
@@ -42,6 +43,7 @@ _RATE: Final = Field(
     "rate", "Rate limit", read=parse_byte_rate, hint="per second, e.g. 20M; empty: unlimited"
 )
 _DIRECTORY: Final = Field("directory", "Directory", read=parse_path, hint="empty: no backup")
+_BACKUP_INTRO: Final = "Saves the records, configs and group offsets. The cluster is not changed."
 _EVERYTHING: Final = "records and group offsets"
 _SCOPE: Final = Field("scope", "Restore", choices=(_EVERYTHING, "only the empty topic"))
 
@@ -61,19 +63,18 @@ async def back_up(app: DialogHost, chosen: Selection) -> None:
         return errors
 
     specs = (input_spec(_FILE, default_file_name(name)), input_spec(_RATE))
-    intro = (
-        line(
-            TextRun("Saves the records, configs and group offsets. The cluster is not changed.", Tone.MUTED)
-        ),
-    )
-    make_form = partial(FormScreen, title, specs, check=check, action="Back up", intro=intro)
+    last_attempt = _last_backup(app.state.newest.cluster_id, name)
+    intro = [line(TextRun(_BACKUP_INTRO, Tone.MUTED))]
+    if reminder := last_attempt.reminder():
+        intro.append(line(TextRun(f"▲ {safe(reminder)}", Tone.WARN)))
+    make_form = partial(FormScreen, title, specs, check=check, action="Back up", intro=tuple(intro))
     form = make_form()
     while (typed := await app.push_screen_wait(form)) is not None:
         values, _ = parse_fields((_FILE, _RATE), typed, now)
         path = values["file"].absolute()
         start = partial(_start_backup, app, name, path, values["rate"])
         try:
-            with _track_backup(name, path):
+            with _track_backup(name, path, last_attempt):
                 result = await run_with_progress(app, title, f"Writing {path}", start)
         except AdapterError as error:
             earlier, form = form, make_form()
@@ -107,8 +108,11 @@ async def restore(app: DialogHost, chosen: Selection) -> None:
 async def offer_restore(app: DialogHost, name: str, path: Path) -> bool:
     """Offer to restore a deleted topic from its backup. Return False if the user wants only the empty topic."""
     # A saved definition does not prove that the backup or the deletion finished.
-    has_file = await asyncio.to_thread(os.path.exists, path)
-    heading = f"{name} was backed up to:" if has_file else f"The backup of {name} was not found at:"
+    try:
+        written_at = time.gmtime(await asyncio.to_thread(os.path.getmtime, path))
+        heading = f"{name} was backed up on {time.strftime('%Y-%m-%d at %H:%M UTC', written_at)} to:"
+    except OSError:
+        heading = f"The backup of {name} was not found at:"
     intro: tuple[Line, ...] = (line(safe(heading)), line(safe(str(path))))
     if app.state.newest.topics.get(name) is not None:
         warning = f"▲ {safe(name)} exists: its deletion did not complete, or it was created again."

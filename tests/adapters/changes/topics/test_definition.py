@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import os
 from pathlib import Path
 
 import pytest
 
 from ktui.adapters.changes.topic_spec import CreateTopic
-from ktui.adapters.changes.topics.definition import load_definition, newest_definition
+from ktui.adapters.changes.topics.definition import load_definition, newest_backup, newest_definition
 from ktui.adapters.common.errors import ConfigError
 
 SAVED = '{"name": "orders", "partitions": 2, "replication_factor": 2, "configs": null, "cluster_id": "a"}'
@@ -42,3 +43,15 @@ def test_an_older_file_does_not_stand_in_for_one_that_was_edited_wrongly(tmp_pat
     with pytest.raises(ConfigError, match=r"orders-20260102T\S+ is not valid JSON: line 1"):
         newest_definition(tmp_path, "orders", "a")
     assert newest_definition(tmp_path, "order", "a") is None
+
+
+def test_a_deletion_without_a_backup_does_not_hide_an_earlier_backup(tmp_path: Path) -> None:
+    backups = [tmp_path / "oldest.gz", tmp_path / "newest.gz", tmp_path / "removed.gz"]
+    for age, backup in enumerate([*map(str, backups), None]):
+        (file := tmp_path / f"{age}.json").write_text(json.dumps(json.loads(SAVED) | {"backup": backup}))
+        os.utime(file, (age, age))
+    assert newest_backup(tmp_path, "orders", "a") is None
+    backups[0].touch()
+    backups[1].touch()
+    assert newest_backup(tmp_path, "orders", "a") == backups[1]
+    assert newest_backup(tmp_path, "orders", "b") is None
