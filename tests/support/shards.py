@@ -48,7 +48,7 @@ SHARDS: Final = {
         "may_stop may_stop_is_true may_stop_topologies round_of_restarts zookeeper_outage"
     ),
     "incidents": integration("elect_unclean election_advice hanging_transactions log_levels"),
-    "backup": integration("backup*"),
+    "backup": integration("backup* leaving"),
     "balance": integration("balance*"),
     "random-faults": integration("may_stop_under_random_faults"),
     "outages": integration("console_under_random_faults"),

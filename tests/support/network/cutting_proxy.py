@@ -21,6 +21,8 @@ class CuttingProxy:
         self._to = to
         self._answered: set[int] = set()
         self._swallowed: set[int] = set()
+        self._held: frozenset[int] = frozenset()
+        self.is_holding = False
         self._stays_dark = False
         self._is_dark = threading.Event()
         self._was_cut = threading.Event()
@@ -54,6 +56,11 @@ class CuttingProxy:
     def light(self) -> None:
         """Let everybody in again."""
         self._is_dark.clear()
+        self._held, self.is_holding = frozenset(), False
+
+    def hold(self, api_key: int) -> None:
+        """Neither forward nor answer these requests until `light`."""
+        self._held = frozenset({api_key})
 
     def listen_to(self, *api_keys: int) -> None:
         """Keep what is asked from now on by these requests."""
@@ -90,6 +97,9 @@ class CuttingProxy:
             self.heard.append(request)
         if api_key in DRY_RUNS and request[-2] == 1:
             api_key = -1
+        if api_key in self._held:
+            self.is_holding = True
+            return True
         if api_key in self._swallowed:
             self._swallowed.discard(api_key)
             self._cut()
