@@ -36,7 +36,7 @@ from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 _RESPONSE_AT: Final = [column.key for column in brokers.COLUMNS].index("leaders")
 _MIN_HEIGHT_FOR_MAP: Final = 14
 _TABLE_SHARE_ABOVE_MAP: Final = 0.4
-_MIN_MAP_HEIGHT: Final = 9
+_MIN_MAP_HEIGHT: Final = 8
 """The height that the map keeps before the details get any, unless it needs less."""
 _DETAILS_SHARE: Final = 0.25
 _MIN_DETAILS_HEIGHT: Final = 3

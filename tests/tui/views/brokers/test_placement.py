@@ -8,10 +8,11 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import Topic
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.resources.brokers import SelectedBroker
-from ktui.tui.views.brokers._placement.cells import STYLES, bar_lengths
+from ktui.tui.views.brokers._placement.cells import STYLES, bar_lengths, legend
 from ktui.tui.views.brokers._placement.columns import choose_layout
 from ktui.tui.views.brokers._placement.replicas import Role, count_cluster, count_topic
 from ktui.widgets.text.ascii_symbols import TABLE
@@ -88,13 +89,13 @@ async def test_enter_lists_the_partitions_of_a_cell_and_escape_returns_to_it() -
     async with console(kraft([topic("a", rows), topic("ab")]), first_screen="brokers") as ui:
         await ui.until(lambda: "ab" in drawn(ui))
         await ui.press("tab", "down", "right")
-        assert "a on broker 2  ● 2 leading" in ui.text
+        assert "a on broker 2  ● 2 leaders" in ui.text
         assert ui.app.pages.view.current_selection().resource == SelectedBroker(2)
         await ui.press("enter")
         await ui.until(lambda: "a on broker 2  2 partitions" in ui.text)
         assert [line[1:].split()[:2] for line in ui.lines[4:7]] == [["a", "1"], ["a", "2"], []]
         await ui.press("escape")
-        await ui.until(lambda: "a on broker 2  ● 2 leading" in ui.text)
+        await ui.until(lambda: "a on broker 2  ● 2 leaders" in ui.text)
         await ui.press("tab", "enter")
         await ui.until(lambda: ui.lines[2].startswith("Broker 2"))
 
@@ -115,3 +116,55 @@ async def test_a_click_selects_a_cell() -> None:
         y = next(y for y, line in enumerate(ui.lines) if "orders" in line)
         await ui.pilot.click(offset=(ui.lines[y].rindex("│") + 3, y))
         await ui.until(lambda: "orders on broker 3" in ui.text)
+
+
+async def test_topics_are_ordered_by_severity_then_by_the_number_of_affected_partitions() -> None:
+    def degraded(name: str, count: int, isr: tuple[int, ...]) -> Topic:
+        return topic(name, [partition(index, (1, 2, 3), isr) for index in range(count)])
+
+    topics = [topic("a-healthy"), degraded("b-few", 1, (1, 2)), degraded("c-many", 4, (1, 2))]
+    topics += degraded("d-under-min-isr", 1, (1,)), degraded("e-offline", 1, ())
+    async with console(kraft(topics), size=(120, 40), first_screen="brokers") as ui:
+        await ui.until(lambda: len(drawn(ui)) == len(topics))
+        assert [name[0] for name in drawn(ui)] == list("edcba")
+        await ui.give(kraft([*topics[:-1], topic("e-offline")], revision=2))
+        await ui.until(lambda: [name[0] for name in drawn(ui)] == list("dcbae"))
+
+
+async def test_partitions_that_do_not_fit_become_a_bar_with_their_number() -> None:
+    async with console(without_broker_2(kraft([topic("wide", 300)])), first_screen="brokers") as ui:
+        await ui.until(lambda: "wide" in drawn(ui))
+        assert [cell.split() for cell in drawn(ui)["wide"]] == [
+            ["━━━━───────", "300"],
+            ["✕✕✕✕✕✕✕✕✕✕✕", "300"],
+            ["━━━━■■■■───", "300"],
+        ]
+
+
+async def test_enter_on_a_rack_lists_the_partitions_on_any_of_its_brokers() -> None:
+    async with console(racked(100), first_screen="brokers") as ui:
+        await ui.until(lambda: "audit" in drawn(ui))
+        assert drawn(ui)["audit"] == ["●", "●", "●●"]
+        await ui.press("tab", "down", "right", "right", "enter")
+        await ui.until(lambda: "audit on 33 brokers  2 partitions" in ui.text)
+
+
+@pytest.mark.parametrize(
+    ("dead", "width", "expected"),
+    [(5, 40, "✕ rack b: 5 of 33 not up"), (5, 16, "✕ b: 5 not up"), (33, 16, "✕ rack b")],
+)
+def test_the_title_of_a_rack_counts_its_failed_brokers(dead: int, width: int, expected: str) -> None:
+    many = racked(100)
+    rack = choose_layout(without(many, sorted(rack_b(many))[:dead]), 79).columns[1]
+    assert [run.text for run in rack.title(width, is_current=False)] == [expected]
+
+
+def test_a_legend_that_does_not_fit_keeps_the_failures() -> None:
+    assert "".join(run.text for run in legend(set(Role), 25)) == "! out of sync  ✕ down"
+
+
+@pytest.mark.parametrize("count", [3, 6, 12])
+async def test_a_small_terminal_shows_the_impact_of_an_outage_below_the_map(count: int) -> None:
+    async with console(without(racked(count), {2}), first_screen="brokers") as ui:
+        await ui.until(lambda: "all topics" in ui.text and "Broker 2 left" in ui.text)
+        assert "of 354 partitions" in ui.line_with("under-replicated")

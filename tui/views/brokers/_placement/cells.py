@@ -8,9 +8,10 @@ from itertools import groupby
 from typing import Final, NamedTuple
 
 from ktui.tui.cells.partition_cells import GONE, LAGS, SILENT
-from ktui.tui.text.formats import number
+from ktui.tui.text.formats import counted, number
 from ktui.tui.views.brokers._placement.replicas import Role
 from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cell_width
 
 
 class Style(NamedTuple):
@@ -24,7 +25,7 @@ class Style(NamedTuple):
 
 STYLES: Final = {
     Role.LEADER: Style("●", "━", Tone.ACCENT, "leader"),
-    Role.DISPLACED_LEADER: Style("■", "■", Tone.NUMBER, "not preferred"),
+    Role.DISPLACED_LEADER: Style("■", "■", Tone.NUMBER, "non-preferred leader"),
     Role.IN_SYNC: Style("·", "─", Tone.MUTED, "in sync"),
     Role.MOVING: Style("→", "→", Tone.GOOD, "moving"),
     Role.UNKNOWN: Style(SILENT, SILENT, Tone.WARN, "unknown"),
@@ -69,8 +70,15 @@ def bar_lengths(counts: Counter[Role], length: int) -> dict[Role, int]:
     return lengths
 
 
-def legend(roles: Collection[Role]) -> Line:
-    """Explain the symbols of these roles."""
+def legend(roles: Collection[Role], width: int) -> Line:
+    """Explain the symbols of these roles. Those that do not fit are omitted, least important first."""
+    shown = [role for role in _BY_IMPORTANCE if role in roles]
+    while shown and cell_width(_explain(shown)) > width:
+        shown.pop()
+    return _explain(shown)
+
+
+def _explain(roles: Iterable[Role]) -> Line:
     runs: list[TextRun] = []
     for role in sorted(roles):
         style = STYLES[role]
@@ -83,10 +91,11 @@ def legend(roles: Collection[Role]) -> Line:
 
 
 def describe_counts(counts: Counter[Role]) -> Line:
-    """Spell out a cell's exact numbers, such as `● 2 leader  · 4 in sync`."""
+    """Spell out a cell's exact numbers, such as `● 2 leaders  · 4 in sync`."""
     runs: list[TextRun] = []
     for role in sorted(+counts):
         style = STYLES[role]
-        label = "leading" if role is Role.LEADER else style.label
-        runs += (TextRun(f"  {style.symbol}", style.tone), TextRun(f" {number(counts[role])} {label}"))
+        count, is_noun = counts[role], role in (Role.LEADER, Role.DISPLACED_LEADER)
+        text = counted(count, style.label) if is_noun else f"{number(count)} {style.label}"
+        runs += (TextRun(f"  {style.symbol}", style.tone), TextRun(f" {text}"))
     return tuple(runs) or (TextRun("  no replicas", Tone.MUTED),)

@@ -45,7 +45,12 @@ class BrokerColumn:
         symbol, tone = (self.symbol.text, self.symbol.tone) if self.symbol else ("", Tone.TITLE)
         titles = [f"{symbol} {name}".lstrip() for name in self.names] + [symbol + self.names[-1]]
         if self.not_up and len(self.brokers) > 1:
-            titles.insert(0, f"{symbol} {self.names[-1]}: {self.not_up} of {len(self.brokers)} not up")
+            # Without a count, a few failed brokers would look like the failure of the whole rack.
+            share, (name, short) = f"{self.not_up} of {len(self.brokers)}", self.names[-2:]
+            counts = [(name, share), (short, share)]
+            if self.not_up < len(self.brokers):
+                counts.append((short, str(self.not_up)))
+            titles[:0] = (f"{symbol} {label}: {count} not up" for label, count in counts)
         text = next((title for title in titles if text_width(title) <= width), titles[-1])
         if is_current and not self.symbol:
             tone = Tone.CURRENT

@@ -124,8 +124,13 @@ class PlacementMap(Vertical):
         self.grid.empty_text = self.name_filter.no_match_message
         self.grid.set_columns(model.source.layout.specs)
         self.grid.show(model)
-        self._roles = _ALWAYS_EXPLAINED.union(*map(model.counts, self.grid.visible_rows))
+        self._find_roles()
         self.select_broker(self._broker)
+
+    def _find_roles(self) -> None:
+        """Note the roles in the visible rows, for the legend."""
+        if self._model is not None:
+            self._roles = _ALWAYS_EXPLAINED.union(*map(self._model.counts, self.grid.visible_rows))
 
     @property
     def _column(self) -> BrokerColumn | None:
@@ -144,6 +149,7 @@ class PlacementMap(Vertical):
     @on(BigTable.Highlighted)
     def _describe_row(self, event: BigTable.Highlighted) -> None:
         event.stop()
+        self._find_roles()
         self._show_cursor()
 
     @on(BigTable.Selected)
@@ -174,12 +180,14 @@ class PlacementMap(Vertical):
         self._heading.show([self._rule(), *racks])
 
     def _rule(self) -> Line:
-        """Return the heading, with the legend at its right end if that fits."""
-        width, legend = self._width, cells.legend(self._roles)
+        """Return the heading, with as much of the legend as fits at its right end."""
+        width = self._width
         title = self._describe_cursor() or (TextRun("Placement", Tone.TITLE),)
         if not self.is_active and not self.name_filter.is_empty:
             title = (*title, TextRun("  "), *self.name_filter.remark)
-        if cell_width(title) + cell_width(legend) + _RULE_ENDS > width:
+        legend = cells.legend(self._roles, width - cell_width(title) - _RULE_ENDS)
+        # The numbers of a cell explain its symbols, and part of a legend beside them would read as more numbers.
+        if not legend or (self.is_active and legend != cells.legend(self._roles, width)):
             return heading(title, width)
         return (
             *heading(title, width - cell_width(legend) - 3),
