@@ -1,0 +1,153 @@
+"""What plans say about a topic's owner and users. `tests/integration/test_topic_users.py` has the real programs."""
+
+from __future__ import annotations
+
+import struct
+import time
+from collections import defaultdict
+from typing import Final
+
+import pytest
+
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.operations.add_partitions import AddPartitions
+from ktui.adapters.changes.operations.delete_records import DeleteRecords
+from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.record import Record
+from tests.adapters.changes.audit_lines import Make
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_groups import with_groups
+from tests.support.records import record
+
+SYNCS: Final = "mm2-offset-syncs.b.internal"
+CHECKPOINTS: Final = "a.checkpoints.internal"
+CHANGELOG: Final = "billing-totals-changelog"
+REWIND: Final = ResetOffsets("billing", ResetTarget.EARLIEST, 0)
+CHANGES: Final = (DeleteTopic("orders"), DeleteRecords("orders", 6), AddPartitions("orders", 3), REWIND)
+
+
+def string(text: str) -> bytes:
+    return struct.pack(">h", len(text)) + text.encode()
+
+
+class Cluster:
+    """`orders` has two partitions that end at 10, and the empty group `billing` has offsets on both."""
+
+    def __init__(self, admin: FakeAdmin, operator_of: Make) -> None:
+        self.admin, self._operator_of = admin, operator_of
+        self.groups = with_groups(admin)
+        self.logs: defaultdict[str, list[Record]] = defaultdict(list)
+        self.read_error: AdapterError | None = None
+
+    def append(self, topic: str, key: bytes, value: bytes) -> None:
+        self.admin.put(topic, ((1,),))
+        self.logs[topic].append(record(key=key, value=value, timestamp=round(1000 * time.time())))
+
+    def sync(self, partition: int, upstream: int) -> None:
+        self.append(SYNCS, string("orders") + struct.pack(">i", partition), struct.pack(">qq", upstream, 0))
+
+    def checkpoint(self, group: str, partition: int, offset: int, topic: str = "orders") -> None:
+        key = string(group) + string(topic) + struct.pack(">i", partition)
+        self.append(CHECKPOINTS, key, struct.pack(">hqq", 0, offset, offset) + string(""))
+
+    async def warnings(self, change: Change) -> str:
+        return " ".join((await self._operator_of().plan(change)).warnings)
+
+
+@pytest.fixture
+def cluster(admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch) -> Cluster:
+    made = Cluster(admin, operator_of)
+
+    async def read(stream: RecordStream, max_records: int = 0) -> list[Record]:
+        if made.read_error is not None:
+            raise made.read_error
+        stream.position = stream.stop
+        return made.logs[stream._reader.topic.name]
+
+    monkeypatch.setattr(RecordStream, "read", read)
+    return made
+
+
+@pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change).__name__)
+async def test_the_users_of_other_topics_do_not_change_a_plan(cluster: Cluster, change: Change) -> None:
+    alone = await cluster.warnings(change)
+    cluster.append(SYNCS, string("others") + bytes(4), bytes(16))
+    cluster.checkpoint("billing", 0, 5, "a.others")
+    cluster.admin.put("shipping-totals-changelog", ((1,),))
+    assert await cluster.warnings(change) == alone
+    assert "MirrorMaker" not in alone
+    assert "Streams" not in alone
+
+
+@pytest.mark.parametrize(
+    ("change", "count"),
+    [(DeleteTopic("orders"), 7), (DeleteRecords("orders", 6), 3), (DeleteRecords("orders", 3), None)],
+)
+async def test_deletions_count_what_the_last_offset_syncs_do_not_cover(
+    cluster: Cluster, change: Change, count: int | None
+) -> None:
+    cluster.sync(0, 9)
+    cluster.sync(1, 8)
+    cluster.sync(1, 2)  # Offsets go backwards after a crash.
+    warnings = await cluster.warnings(change)
+    assert "MirrorMaker copies this topic to cluster b." in warnings
+    assert (
+        f"Up to {count} records may not" in warnings if count else "may not have been copied" not in warnings
+    )
+
+
+async def test_a_sync_beyond_the_end_is_about_an_earlier_topic(cluster: Cluster) -> None:
+    cluster.sync(0, 9)
+    cluster.sync(1, 500)
+    assert "Up to 10 records may not" in await cluster.warnings(DeleteTopic("orders"))
+
+
+async def test_records_turn_a_guessed_owner_into_evidence(cluster: Cluster) -> None:
+    positions = "mm2-offsets.a.internal"
+    cluster.admin.put(positions, ((1,),))
+    assert "positions of MirrorMaker (a guess" in await cluster.warnings(DeleteTopic(positions))
+    key = b'["MirrorSourceConnector",{"cluster":"a","partition":0,"topic":"orders"}]'
+    cluster.append(positions, key, b'{"offset":999}')
+    assert "positions of MirrorMaker." in await cluster.warnings(DeleteTopic(positions))
+
+
+@pytest.mark.parametrize(
+    "change",
+    [DeleteTopic(CHANGELOG), DeleteRecords(CHANGELOG, 6), AddPartitions(CHANGELOG, 2)],
+    ids=lambda change: type(change).__name__,
+)
+async def test_a_changelog_names_its_application(cluster: Cluster, change: Change) -> None:
+    cluster.admin.put(CHANGELOG, ((1,),))
+    assert "changelog of Kafka Streams application billing (a guess" in await cluster.warnings(change)
+
+
+async def test_a_topology_is_evidence_of_the_owner(cluster: Cluster) -> None:
+    cluster.admin.put(CHANGELOG, ((1,),))
+    cluster.groups.types["billing"] = "streams"
+    part = {"subtopology_id": "0", "state_changelog_topics": [{"name": CHANGELOG}]}
+    group = {"group_id": "billing", "group_state": "Empty", "topology": {"subtopologies": [part]}}
+    cluster.admin.link.answer(ApiKey.STREAMS_GROUP_DESCRIBE, lambda _: {"groups": [group]})
+    assert "changelog of Kafka Streams application billing." in await cluster.warnings(DeleteTopic(CHANGELOG))
+
+
+async def test_a_reset_does_not_reset_the_state_of_an_application(cluster: Cluster) -> None:
+    cluster.admin.put(CHANGELOG, ((1,),))
+    assert f"keeps its state in {CHANGELOG}" in await cluster.warnings(REWIND)
+
+
+async def test_a_reset_of_a_group_with_checkpoints_may_be_undone(cluster: Cluster) -> None:
+    cluster.checkpoint("shipping", 0, 3)
+    assert "MirrorMaker" not in await cluster.warnings(REWIND)
+    cluster.checkpoint("billing", 0, 3)
+    assert "MirrorMaker writes checkpoints for billing from cluster a." in await cluster.warnings(REWIND)
+
+
+@pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change).__name__)
+async def test_a_failed_check_is_listed_and_does_not_block(cluster: Cluster, change: Change) -> None:
+    cluster.checkpoint("billing", 0, 3)
+    cluster.read_error = NoResponseError("timed out")
+    assert f"MirrorMaker (cannot read {CHECKPOINTS}: timed out)" in await cluster.warnings(change)
