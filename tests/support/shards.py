@@ -55,7 +55,9 @@ SHARDS: Final = {
     "watch": integration("watch_*"),
     "sandbox": integration("first_run manners sandbox* twelve_jobs"),
     "upgrade": integration("upgrade*"),
-    "review": integration("config_risks data_loss time_lookup topic_review topic_traffic undo_advice"),
+    "review": integration(
+        "config_risks data_loss time_lookup topic_review topic_traffic topic_users undo_advice"
+    ),
     "versions": integration("versions"),
     "compatible": integration("kfake"),
     "soak": integration("busy_cluster record_long"),

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from types import SimpleNamespace
 from typing import Any, Final, cast
 
+from ktui.adapters._topic_users.model import TopicUsers
 from ktui.adapters.client.batches.record_batch import parse_batches
 from ktui.adapters.client.reader import RecordSet
 from ktui.adapters.client.requests.offsets.wire import EARLIEST_LOCAL, MAX_TIMESTAMP
@@ -101,6 +102,7 @@ class Simulated:
     fetch_error: AdapterError | None = None
     has_max_timestamps: bool = True
     searches: list[int] = field(default_factory=list)
+    others: TopicUsers = field(default_factory=TopicUsers)
 
     async def search_offsets(
         self, partitions: Mapping[str, Iterable[int]], at: Timestamps, leaders: object
@@ -132,6 +134,7 @@ class Simulated:
         facts = TopicFacts(
             described, is_managed(described), config=config, groups=[*self.groups], traffic=self.traffic
         )
+        facts.others = self.others
         cluster = ClusterFacts(NOW_MS, DEFAULT_IDLE_MS, self._sizes(), self.groups_gap)
         reader = OffsetReader(cast("Any", self), [facts])
         await reader.read_ends()

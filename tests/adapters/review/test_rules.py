@@ -7,6 +7,7 @@ from typing import Final
 
 import pytest
 
+from ktui.adapters._topic_users.model import Role, TopicUser, TopicUsers, UserKind
 from ktui.adapters.client.requests.offsets.wire import MAX_TIMESTAMP
 from ktui.adapters.client.types import OffsetAndTimestamp, OffsetSpec
 from ktui.adapters.cluster.model import DiskSizes
@@ -166,6 +167,16 @@ async def test_a_future_record_counts_as_waste_only_if_it_keeps_expired_records(
     assert (finding.is_reclaimable, explanation.command) == (is_reclaimable, ())
     assert advice in explanation.fix
     assert "repeat the fix" in str(explanation.caveat)
+
+
+@pytest.mark.parametrize("role", [Role.CONSUMER, Role.PRODUCER])
+async def test_a_mirrored_topic_or_its_copy_gets_no_delete_command(role: Role) -> None:
+    others = TopicUsers((TopicUser(UserKind.MIRROR_MAKER, role, "b", "offset syncs"),))
+    assert await Simulated([Log(FRESH)], groups=(), others=others).findings() == []
+    (finding,) = await Simulated([Log(OLD)], groups=(), others=others).findings()
+    explanation = explain(finding, review_of(finding))
+    assert (finding.kind, explanation.command) == (FindingKind.IDLE, ())
+    assert "used by MirrorMaker" in explanation.evidence
 
 
 def test_every_kind_has_a_case() -> None:

@@ -1,0 +1,271 @@
+"""Plans, `topic describe` and the review beside real Kafka Streams applications and a real MirrorMaker."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import subprocess
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
+from functools import partial
+from pathlib import Path
+from typing import Final
+
+import pytest
+from confluent_kafka import Consumer, KafkaException, TopicPartition
+
+from ktui.adapters.sandbox.artifacts.downloads import ensure_jars
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.locked_jars import LockedJar, locked_jars
+from ktui.adapters.sandbox.properties import properties_text
+from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.integration.real import ROOT, Real
+from tests.integration.test_tail_formats import STREAMS
+from tests.integration.test_topic_review import findings
+from tests.support.clients.independent import wait_until
+from tests.support.patience import SERVER_PATIENCE_S
+
+pytestmark = [
+    pytest.mark.integration,
+    pytest.mark.matrix,
+    pytest.mark.kraft,
+    pytest.mark.timeout(900),
+    pytest.mark.skipif(shutil.which("javac") is None, reason="needs a JDK"),
+]
+
+MIRROR_JARS: Final = (
+    LockedJar(
+        "org.apache.kafka",
+        "connect-mirror",
+        "4.3.0",
+        "c70ac2dec48e0d324c038d1926096f825c095dc124940f319d7f32553ed80b5a",
+    ),
+    LockedJar(
+        "org.apache.kafka",
+        "connect-mirror-client",
+        "4.3.0",
+        "3606c56187241d5c4f98a73d3e91df57ad3887e7925252bcdb7f0909bde203d6",
+    ),
+    LockedJar(
+        "net.sourceforge.argparse4j",
+        "argparse4j",
+        "0.7.0",
+        "65ceb669d88f63306c680f8088bbf765bbca72d288a61a03703000076c3d3f56",
+    ),
+)
+MIRROR_CONFIG: Final = {
+    "clusters": "a,b",
+    "a->b.enabled": "true",
+    "a->b.topics": "orders,events",
+    "replication.factor": "1",
+    **{f"{name}.topic.replication.factor": "1" for name in ("checkpoints", "heartbeats", "offset-syncs")},
+    **{f"{name}.storage.replication.factor": "1" for name in ("offset", "status", "config")},
+    **{f"{name}.storage.partitions": "1" for name in ("offset", "status")},
+    **{f"{alias}.offset.flush.interval.ms": "1000" for alias in "ab"},
+    **{
+        f"{name}.interval.seconds": "1"
+        for name in ("refresh.groups", "emit.checkpoints", "sync.group.offsets")
+    },
+    "sync.group.offsets.enabled": "true",
+    "plugin.discovery": "service_load",
+}
+PROTOCOLS: Final = ("streams", "classic")
+RECORDS: Final = 1_000
+UNCOPIED: Final = 100
+
+
+@contextmanager
+def one_broker(factory: pytest.TempPathFactory) -> Iterator[Real]:
+    properties = {
+        "broker.session.timeout.ms": "30000",
+        "group.streams.heartbeat.interval.ms": "1000",
+        "group.streams.min.heartbeat.interval.ms": "1000",
+        "group.streams.session.timeout.ms": "10000",
+        "group.streams.min.session.timeout.ms": "10000",
+    }
+    spec = SandboxSpec(SandboxMode.KRAFT, factory.mktemp("kafka"), 1, 1, properties, is_combined=True)
+    sandbox = Sandbox(spec, is_guarded=True)
+    try:
+        sandbox.up()
+        yield Real.of(sandbox, factory.mktemp("state"))
+    finally:
+        sandbox.down(deletes_data=True, at_once=True)
+
+
+@contextmanager
+def java(directory: Path, *arguments: str) -> Iterator[None]:
+    jars = ensure_jars([*locked_jars("connect-4.3.0"), STREAMS, *MIRROR_JARS], "Kafka tools", lambda _: None)
+    command = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", ":".join(map(str, jars)), *arguments]
+    with (
+        (directory / "java.log").open("wb") as log,
+        subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log) as process,
+    ):
+        try:
+            yield
+        finally:
+            process.kill()
+
+
+def consumer_of(real: Real, group: str) -> closing[Consumer]:
+    return closing(Consumer({"bootstrap.servers": real.cluster.bootstrap_servers, "group.id": group}))
+
+
+def committed(real: Real, group: str, topic: str) -> int | None:
+    """Return the group's offset on partition 0, or None while its coordinator is not ready."""
+    with consumer_of(real, group) as consumer, suppress(KafkaException):
+        return int(consumer.committed([TopicPartition(topic, 0)], SERVER_PATIENCE_S)[0].offset)
+    return None
+
+
+def try_commit(real: Real, group: str, topic: str, offset: int) -> bool:
+    with consumer_of(real, group) as consumer, suppress(KafkaException):
+        consumer.commit(offsets=[TopicPartition(topic, 0, offset)], asynchronous=False)
+    return committed(real, group, topic) == offset
+
+
+def wait_for_offset(real: Real, group: str, topic: str, offset: int) -> None:
+    wait_until(lambda: committed(real, group, topic) == offset, SERVER_PATIENCE_S, f"{group} is at {offset}")
+
+
+def plan(real: Real, command: str) -> str:
+    """Return the output of a dry run, which no warning may block."""
+    ran = real.ktui(*command.split(), "--dry-run", "--timeout", "60")
+    assert ran.returncode == 0, ran.stderr
+    return " ".join((ran.stdout + ran.stderr).split())
+
+
+def users(real: Real, topic: str) -> set[tuple[str, str, str | None, bool]]:
+    (described,) = json.loads(real.done("topic", "describe", topic, "--json", "--timeout", "60"))["topics"]
+    assert described["users_not_checked"] == []
+    return {(user["kind"], user["role"], user["name"], user["guess"]) for user in described["users"]}
+
+
+@pytest.fixture(scope="module")
+def source(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
+    with one_broker(tmp_path_factory) as real:
+        yield real
+
+
+@pytest.fixture(scope="module")
+def target(source: Real, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
+    """The target of a MirrorMaker that copied two topics and the group `billing`, and died before the last orders."""
+    for topic in ("orders", "events"):
+        source.client.create(topic)
+        source.produce(topic, RECORDS)
+    wait_until(lambda: try_commit(source, "billing", "orders", RECORDS), SERVER_PATIENCE_S, "billing commits")
+    directory = tmp_path_factory.mktemp("mirror")
+    with one_broker(tmp_path_factory) as real:
+        servers = {
+            "a.bootstrap.servers": source.cluster.bootstrap_servers,
+            "b.bootstrap.servers": real.cluster.bootstrap_servers,
+        }
+        (config := directory / "mm2.properties").write_text(properties_text(MIRROR_CONFIG | servers))
+        with java(directory, "org.apache.kafka.connect.mirror.MirrorMaker", str(config)):
+            wait_for_offset(real, "billing", "a.orders", RECORDS)
+            wait_until(lambda: real.bounds("a.events")[1] == RECORDS, SERVER_PATIENCE_S, "events is copied")
+            # MirrorMaker undoes a rewind, as the warning for a reset claims.
+            with consumer_of(real, "billing") as consumer:
+                consumer.commit(offsets=[TopicPartition("a.orders", 0, 0)], asynchronous=False)
+            wait_for_offset(real, "billing", "a.orders", RECORDS)
+        source.produce("orders", UNCOPIED)
+        yield real
+
+
+@contextmanager
+def word_counts(real: Real, directory: Path) -> Iterator[None]:
+    """Run an application under each protocol, and wait until they have processed new records."""
+    for protocol in PROTOCOLS:
+        if f"{protocol}-words" not in real.client.look().topics:
+            real.client.create(f"{protocol}-words")
+        real.produce(f"{protocol}-words", RECORDS)
+    program = str(ROOT / "tests/support/WordCount.java")
+    with java(directory, program, real.cluster.bootstrap_servers, str(directory), *PROTOCOLS):
+        for protocol in PROTOCOLS:
+            wait_for_offset(real, f"{protocol}-app", f"{protocol}-words", real.bounds(f"{protocol}-words")[1])
+        yield
+
+
+def is_empty(real: Real, group: str) -> bool:
+    return '"empty"' in real.done("group", "describe", group, "--json").lower()
+
+
+@pytest.fixture(scope="class")
+def applications(source: Real, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    with word_counts(source, tmp_path_factory.mktemp("streams")):
+        yield
+
+
+@pytest.mark.usefixtures("applications")
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+class TestRunningApplication:
+    def test_owns_its_internal_topics(self, source: Real, protocol: str) -> None:
+        changelog = f"{protocol}-app-counts-changelog"
+        for topic in (changelog, f"{protocol}-app-counts-repartition"):
+            assert users(source, topic) == {("kafka-streams", "owner", f"{protocol}-app", False)}
+        deletion = plan(source, f"topic delete {changelog}")
+        assert f"changelog of Kafka Streams application {protocol}-app." in deletion
+        assert "recreate the topic empty" in deletion
+        assert "lose the state" not in plan(source, f"topic delete {protocol}-words")
+
+    def test_is_named_before_partitions_are_added_to_its_input(self, source: Real, protocol: str) -> None:
+        addition = plan(source, f"topic alter {protocol}-words --partitions 2")
+        assert f"input of Kafka Streams application {protocol}-app." in addition
+
+
+def test_a_reset_of_a_stopped_application_warns_about_its_state(source: Real, tmp_path: Path) -> None:
+    with word_counts(source, tmp_path):
+        pass
+    for protocol in PROTOCOLS:
+        group, changelog = f"{protocol}-app", f"{protocol}-app-counts-changelog"
+        wait_until(partial(is_empty, source, group), SERVER_PATIENCE_S, f"{group} is empty")
+        reset = plan(source, f"group reset {group} --to-earliest")
+        assert f"keeps its state in {changelog}" in reset
+        is_guess = protocol == "classic"  # Only the streams protocol keeps the topology of an empty group.
+        assert ("a guess" in reset) == is_guess
+        assert users(source, changelog) == {("kafka-streams", "owner", group, is_guess)}
+
+
+def test_deletions_count_the_records_that_were_not_mirrored(source: Real, target: Real) -> None:
+    assert target.bounds("a.orders") == (0, RECORDS)
+    assert f"cluster b. Up to {UNCOPIED} records may not have been copied" in plan(
+        source, "topic delete orders"
+    )
+    truncation = "topic delete-records orders --before-offset"
+    assert "Up to 40 records may not have been copied" in plan(source, f"{truncation} {RECORDS + 40}")
+    assert "may not have been copied" not in plan(source, f"{truncation} {RECORDS}")
+
+
+def test_both_clusters_know_the_flow(source: Real, target: Real) -> None:
+    assert users(source, "orders") == {
+        ("mirror-maker", "consumer", "b", False),
+        ("consumer-group", "consumer", "billing", False),
+    }
+    assert ("mirror-maker", "producer", "a", False) in users(target, "a.orders")
+    assert "MirrorMaker from a" in target.done("topic", "describe", "a.orders", "--timeout", "60")
+    assert "positions of MirrorMaker." in plan(target, "topic delete mm2-offsets.a.internal")
+
+
+def test_a_reset_on_the_target_blames_mirror_maker(target: Real) -> None:
+    reset = plan(target, "group reset billing --to-earliest")
+    assert "sync.group.offsets.enabled" in reset
+    assert "Flink" not in reset
+
+
+def test_the_review_suggests_deleting_neither_a_mirrored_topic_nor_its_copy(
+    source: Real, target: Real
+) -> None:
+    for real, topic in ((source, "events"), (target, "a.events")):
+        review = json.loads(real.done("topic", "review", topic, "--idle", "1s", "--json"))
+        idle = findings(review, topic)["idle"]
+        assert idle["command"] is None
+        assert "used by MirrorMaker" in json.dumps(idle)
+
+
+@pytest.mark.usefixtures("target")
+def test_an_unused_topic_gets_no_warning(source: Real) -> None:
+    source.client.create("unused")
+    assert users(source, "unused") == set()
+    assert source.done("topic", "describe", "unused", "--timeout", "60").endswith("to list all)\n")
+    for command in ("topic delete unused", "topic alter unused --partitions 2"):
+        text = plan(source, command)
+        assert not [word for word in ("MirrorMaker", "Streams", "Could not check") if word in text]
