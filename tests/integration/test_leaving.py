@@ -78,7 +78,7 @@ def test_a_restore(real: Real, node: LoneNode, proxy: CuttingProxy, topic: str, 
     steps = (("Overview", ":restore\r"), ("Backup file", f"{file}\t{target}\x13"), ("a new topic", "yes\r"))
     with start(real, node) as terminal:
         drive(terminal, proxy, ApiKey.PRODUCE, *steps)
-        interrupt(terminal, way, f"{target} may lack records")
+        interrupt(terminal, way, f"{target} may lack")
     proxy.light()
     assert (real.bounds(target), real.audit()[-1]["outcome"]) == ((0, 0), "unknown")
     real.produce(target, 1)

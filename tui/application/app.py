@@ -19,7 +19,7 @@ from textual.timer import Timer
 from textual.worker import Worker, WorkerState
 
 from ktui.adapters.cluster.model import is_same_except_quorum
-from ktui.adapters.common._running_work import interrupt_running_work, running_work, take_interruptions
+from ktui.adapters.common._running_work import interrupt_running_work, running_work
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, COMMANDS
@@ -36,6 +36,7 @@ from ktui.tui.application.dialog_mixin import DialogMixin
 from ktui.tui.application.dispatch import CommandDispatcher
 from ktui.tui.application.heartbeat import Heartbeat
 from ktui.tui.application.history_pins import HistoryPins
+from ktui.tui.application.notifications import _show_interruptions
 from ktui.tui.application.preload import preload_screens
 from ktui.tui.application.redraw_schedule import RedrawSchedule
 from ktui.tui.application.screenshot import save_screenshot
@@ -305,7 +306,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if not self._is_waiting:
             self._apply_pending_state()
         if not self._is_leaving:  # Otherwise the next screen or the exit reports them.
-            self._show_interruptions(take_interruptions())
+            _show_interruptions(self)
         if self.state._memory.poll():
             self.command_bar._prepend_history(self.state._memory.commands)
             self.show_all()

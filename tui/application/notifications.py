@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Final
 
 from textual.app import App
 from textual.notifications import Notification
 
-from ktui.adapters.common._running_work import Interruption
+from ktui.adapters.common._running_work import take_interruptions
 from ktui.aliases import method_aliases
 from ktui.tui.text.sanitise import safe
 
@@ -76,17 +76,6 @@ class NotifyingApp(App[Any]):
             title = UNFINISHED if was_made else REFUSED
             self.notify(text, title=title, severity="error", timeout=timeout_s, markup=False)
 
-    def _show_interruptions(self, interruptions: Iterable[Interruption]) -> None:
-        """Show a warning for each change, backup or export that was cut short."""
-        for title, _, message in interruptions:
-            self.notify(
-                safe(message),
-                title=safe(title),
-                severity="warning",
-                timeout=_INTERRUPTION_TIMEOUT_S,
-                markup=False,
-            )
-
     def dismiss_refusals(self, *, younger_too: bool = False) -> None:
         """Dismiss the refusals and non-error notifications that have been visible long enough to be read.
 
@@ -111,3 +100,15 @@ class NotifyingApp(App[Any]):
         expire on their own.
         """
         return [*getattr(self, "_notifications", ())] if hasattr(self, "_unnotify") else []
+
+
+def _show_interruptions(app: App[Any]) -> None:
+    """Show a warning for each change, backup or export that was cut short. The app need not be running yet."""
+    for title, _, message in take_interruptions():
+        app.notify(
+            safe(message),
+            title=safe(title),
+            severity="warning",
+            timeout=_INTERRUPTION_TIMEOUT_S,
+            markup=False,
+        )

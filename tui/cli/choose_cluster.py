@@ -54,6 +54,7 @@ def _run_picker(
 ) -> Choice:
     """Run the cluster picker and return the user's choice. Exits the process on quit or crash."""
     terminal.prepare()
+    from ktui.tui.application.notifications import _show_interruptions
     from ktui.tui.connect.app import ConnectApp
     from ktui.tui.themes.palettes import resolve_appearance
 
@@ -68,6 +69,7 @@ def _run_picker(
         look=resolve_appearance(config),
         via=via,
     )
+    _show_interruptions(app)
     choice = app.run()
     if app.failure is not None:
         terminal.leave(report_internal_error(app.failure))

@@ -8,7 +8,6 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common._running_work import take_interruptions
 from ktui.adapters.common.errors import ConfigError
 from ktui.aliases import method_aliases
 from ktui.tui.cli.exits import report_internal_error
@@ -98,8 +97,7 @@ class ClusterSwitcher:
         self._previous = self._open or self._lend_to_console(self._known_clusters(config), feed, address)
         self._previous.take_back()
         self._open = None
-        interrupted = (interruption.message for interruption in take_interruptions())
-        return self._choose_from_list(config, current, " ".join((*interrupted, message)).strip())
+        return self._choose_from_list(config, current, message)
 
     def stoppable_for(self, feed: Feed) -> terminal.Stoppable:
         """Return the object to stop when the console exits the program: all known clusters, or only this feed."""
@@ -141,6 +139,7 @@ class ClusterSwitcher:
 
     def _run_list_app(self, known: KnownClusters, *, has_way_back: bool, message: str) -> NextAction:
         """Run the cluster list and return the action that the user chose. Exits the process on quit or crash."""
+        from ktui.tui.application.notifications import _show_interruptions
         from ktui.tui.clusters.app import ClusterListState, ClustersApp
         from ktui.tui.text.times import TimeFormatter
         from ktui.tui.themes.palettes import resolve_appearance
@@ -150,6 +149,7 @@ class ClusterSwitcher:
         )
         look = resolve_appearance(known.config)
         app = ClustersApp(known, self._list_position, look=look, has_way_back=has_way_back, sentence=message)
+        _show_interruptions(app)
         action = app.run()
         if app.failure is not None:
             terminal.leave(report_internal_error(app.failure), known)
