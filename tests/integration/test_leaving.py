@@ -61,6 +61,10 @@ def drive(terminal: Terminal, proxy: CuttingProxy, held: ApiKey, *steps: tuple[s
     wait_until(lambda: proxy.is_holding, SERVER_PATIENCE_S, "the work has begun")
 
 
+def wait_for_partial_file(real: Real) -> None:
+    wait_until(lambda: any(real.state.glob("*.partial")), SERVER_PATIENCE_S, "the backup has opened its file")
+
+
 def interrupt(terminal: Terminal, way: str, message: str) -> None:
     """Send the running change to the background, leave, and wait for the message."""
     terminal.press("escape")
@@ -99,7 +103,7 @@ def test_the_backup_before_a_deletion(
     )
     with start(real, node, "--screen", "topics") as terminal:
         drive(terminal, proxy, ApiKey.FETCH, *steps)
-        assert any(real.state.glob("*.partial"))
+        wait_for_partial_file(real)
         interrupt(terminal, way, f"{topic} was not deleted")
     assert (list(real.state.glob(f"{topic}*")), real.bounds(topic)) == ([], (0, 10))
 
@@ -114,7 +118,7 @@ def test_a_backup(
     steps = ((topic, f":backup {topic}\r"), ("Rate limit", f"\x15{command[-1]}\x13")) if is_console else ()
     with start(real, node, *(("--screen", "topics") if is_console else command)) as terminal:
         drive(terminal, proxy, ApiKey.FETCH, *steps)
-        assert any(real.state.glob("*.partial"))
+        wait_for_partial_file(real)
         terminal.signal(number)
         assert terminal.wait_exit() == 128 + number
         assert terminal.shows(says(f"no backup of {topic} was written"))
