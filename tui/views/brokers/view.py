@@ -109,7 +109,13 @@ class BrokersView(DetailedTableView):
         super().show_location(place)
 
     def content(self) -> Sequence[Widget]:
-        return (self._balance, self.table, self._map, self.detail_panel, self._controllers)
+        return (self._balance, self.table, self.detail_panel, self._controllers)
+
+    def _mount_map(self) -> None:
+        """Add the map. It is not part of `content`, because mounting it would delay the table's first paint."""
+        if self._map.parent is None and self.table.is_attached:
+            self.mount(self._map, after=self.table)
+            self._update_layout()
 
     def focus_content(self) -> None:
         (self._map.grid if self._map.is_active else self.table).focus()
@@ -122,7 +128,9 @@ class BrokersView(DetailedTableView):
         """Direct the keys to the map or to the table."""
         if is_map != self._map.is_active:
             self._map.set_active(is_map)
-            if not is_map:
+            if is_map:
+                self._mount_map()
+            else:
                 self._map.select_broker(self.table.cursor_key)
             self.focus_content()
             self.update_view()
@@ -162,8 +170,12 @@ class BrokersView(DetailedTableView):
         details = max(
             free - self._map.full_height - SPACER_HEIGHT, min(free - _MIN_MAP_HEIGHT, _details_height(free))
         )
-        self.detail_panel.display = details >= _MIN_DETAILS_HEIGHT and self.table.cursor_key is not None
         self.table.styles.height = table
+        if self._map.parent is None:
+            if self.table.model.count:
+                self.call_after_refresh(self._mount_map)
+            return
+        self.detail_panel.display = details >= _MIN_DETAILS_HEIGHT and self.table.cursor_key is not None
         self._map.styles.height = free - details if self.detail_panel.display else "1fr"
         self._map.update_map()
         self._refresh_details()

@@ -6,6 +6,7 @@ from collections import Counter
 from dataclasses import replace
 
 import pytest
+from textual import events
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
@@ -168,3 +169,12 @@ async def test_a_small_terminal_shows_the_impact_of_an_outage_below_the_map(coun
     async with console(without(racked(count), {2}), first_screen="brokers") as ui:
         await ui.until(lambda: "all topics" in ui.text and "Broker 2 left" in ui.text)
         assert "of 354 partitions" in ui.line_with("under-replicated")
+
+
+async def test_tab_enters_a_map_that_has_not_appeared_yet() -> None:
+    async with console(small()) as ui:
+        for key in ("2", "tab"):
+            ui.app.post_message(events.Key(key, None))
+        await ui.until(lambda: "All topics on broker 1" in ui.text)
+        await ui.press("right")
+        await ui.until(lambda: "All topics on broker 2" in ui.text)

@@ -78,6 +78,10 @@ class PlacementMap(Vertical):
         if self.display:
             self.call_after_refresh(self._rebuilder.request)
 
+    def on_mount(self) -> None:
+        if self.is_active:  # The user pressed tab before the map appeared.
+            self.grid.focus()
+
     def on_resize(self) -> None:
         self.update_map()
 
