@@ -15,6 +15,7 @@ from textual.driver import Driver
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.tui.tty._keypad import as_main_key
 from ktui.tui.tty._size import ignore_size_variables
+from ktui.tui.tty._tmux import copy_through_tmux
 from ktui.widgets.output.ordered_keys import OrderedKeysApp
 
 if TYPE_CHECKING:
@@ -49,6 +50,12 @@ class BaseApp(OrderedKeysApp[Result], FlowControlledApp[Result]):
             if event.key == "ctrl+l":
                 self._repaint()
         await super().on_event(event)
+
+    def copy_to_clipboard(self, text: str) -> None:
+        """Copy text with OSC 52, and through tmux if the application runs in it."""
+        super().copy_to_clipboard(text)
+        if not (self.is_headless or self.is_web):
+            copy_through_tmux(text)
 
     def _repaint(self) -> None:
         """Send the whole screen again, to erase what another program has written to the terminal."""

@@ -1,0 +1,17 @@
+from __future__ import annotations
+
+import pytest
+
+from ktui.tui.tty._tmux import _load_buffer
+
+
+@pytest.mark.parametrize(("rejected", "arguments"), [("none", "load-buffer -w -"), ("-w", "load-buffer -")])
+def test_text_reaches_new_and_old_versions_of_tmux_on_standard_input(
+    tmp_path, monkeypatch, rejected, arguments
+):
+    tmux = tmp_path / "tmux"
+    tmux.write_text(f'#!/bin/sh\n[ "$2" = "{rejected}" ] && exit 1\n{{ echo "$*"; cat; }} >> "$0.calls"\n')
+    tmux.chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    _load_buffer("Zürich; $HOME".encode())
+    assert (tmp_path / "tmux.calls").read_text() == f"{arguments}\nZürich; $HOME"
