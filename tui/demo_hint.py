@@ -22,6 +22,7 @@ class _Tip(NamedTuple):
 
 _OFFLINE: Final = _Tip("Partitions are offline.", ScreenName.PROBLEMS, "to see the impact", "for details")
 _OTHER: Final = _Tip("The cluster has a problem.", ScreenName.PROBLEMS, "to see the impact", "for details")
+_BROKER_DOWN: Final = _Tip("A broker is down.", "brokers", "to see its leaders move", "for its partitions")
 _RECOVERED: Final = _Tip(
     "Everything has recovered.", ScreenName.EVENTS, "to see what happened", "to expand an event"
 )
@@ -32,8 +33,8 @@ _TIPS: Final = {
     ProblemKind.GROUP_STUCK: _Tip(
         "A consumer group is stuck.", ScreenName.GROUPS, "to see its lag", "for its partitions"
     ),
-    ProblemKind.BROKER_MISSING: _OTHER._replace(headline="A broker is down."),
-    ProblemKind.BROKER_FENCED: _OTHER._replace(headline="A broker is down."),
+    ProblemKind.BROKER_MISSING: _BROKER_DOWN,
+    ProblemKind.BROKER_FENCED: _BROKER_DOWN,
 }
 """The tip for each kind of problem, latest in the recording first."""
 _FIELD_FILTERS: Final = {
@@ -83,6 +84,10 @@ def _records_advice(state: ConsoleState, subject: str) -> Line:
         return line(
             "This topic has no sample records. Press ",
             *_press(state.key(ScreenName.TAIL), "and select payments."),
+        )
+    if state._tail is not None and state._tail.is_pinned:
+        return line(
+            "The tail is pinned. Press ", *_press(state.key("brokers"), "to watch the brokers above it.")
         )
     return line(
         "Press ",

@@ -47,6 +47,7 @@ def test_a_broker_by_keyboard(real: Real) -> None:
         terminal.wait_for("set dynamically", PATIENCE_S)
         terminal.press("e")
         terminal.wait_for("Only the configs that you specify are changed", PATIENCE_S)
+        terminal.press("shift+tab", "shift+tab")
         terminal.type("log.retention.ms")
         terminal.wait_for("log.retention.ms is", PATIENCE_S)
         terminal.press("tab", "tab", "99999999")

@@ -142,7 +142,12 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await studio.take("topics", "3", after_s=TAIL_S)
     await studio.take("partitions", "4", after_s=TAIL_S)
     await studio.take("tail", *command("tail orders"), showing="amount", after_s=TAIL_S)
-    await studio.take("create-topic", "3", "n")
+    await studio.take(
+        "pinned-tail", *command("tail orders c42"), "_", "4", showing="matched", after_s=2 * TAIL_S
+    )
+    await studio.pilot.press("ctrl+x")
+    await studio.take("help", "3", "?", after_s=2 * TAIL_S)
+    await studio.take("create-topic", "escape", "n")
     await studio.take("delete-topic", "escape", "down", "ctrl+d")
     await studio.pilot.press("escape")
     await task_shots(studio)
@@ -169,7 +174,7 @@ async def task_shots(studio: Studio) -> None:
     search = command("tail orders,payments,stock,clicks c42")
     await studio.take("search", "1", *search, showing="amount", after_s=TAIL_S)
     await studio.take("send-again", "up", "P", showing="Resend a record", after_s=TAIL_S)
-    await studio.take("groups", "escape", "6", showing="STUCK", after_s=TAIL_S)
+    await studio.take("groups", "escape", "ctrl+x", "6", showing="STUCK", after_s=TAIL_S)
     await studio.take("why", "g", "W", showing="stuck on one record", after_s=2.0)
     await studio.pilot.resize_terminal(*WIDE)
     await studio.take("topics-wide", "3", "g", after_s=TAIL_S)

@@ -6,11 +6,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-BRAILLE = 0x2800
-DOT_ROWS = 4
-DOT_COLUMNS = 2
-DOTS = {1: (0, 0), 2: (0, 1), 4: (0, 2), 8: (1, 0), 16: (1, 1), 32: (1, 2), 64: (0, 3), 128: (1, 3)}
-"""Bits of a braille character as (column, row) of its eight dots."""
+BLOCKS = "▘▝▀▖▌▞▛▗▚▐▜▄▙▟█"
+"""The quadrant characters. One more than a character's index has a bit set for each filled quadrant."""
+DOTS = {1: (0, 0), 2: (1, 0), 4: (0, 1), 8: (1, 1)}
+"""The column and row of each bit's quadrant."""
 FACTORS = {"k": 1e3, "M": 1e6, "G": 1e9}
 
 
@@ -50,14 +49,14 @@ def read_axes(text: str, day: datetime) -> Axes:
 
 
 def dots(text: str, axes: Axes) -> Iterator[tuple[float, float]]:
-    """Time and value of each braille dot."""
+    """Time and value of each filled quadrant."""
     for row, line in enumerate(text.splitlines()):
         for column, character in enumerate(line):
-            if BRAILLE < ord(character) < BRAILLE + 256:
+            if character in BLOCKS:
                 for bit, (x, y) in DOTS.items():
-                    if (ord(character) - BRAILLE) & bit:
-                        across = column + (x + 0.5) / DOT_COLUMNS - 0.5
-                        down = row + (y + 0.5) / DOT_ROWS - 0.5
+                    if (BLOCKS.index(character) + 1) & bit:
+                        across = column + (x + 0.5) / 2 - 0.5
+                        down = row + (y + 0.5) / 2 - 0.5
                         yield axes.time_at(across), axes.value_at(down)
 
 

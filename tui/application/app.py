@@ -23,10 +23,11 @@ from ktui.adapters.common._running_work import interrupt_running_work, running_w
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, COMMANDS
-from ktui.tui.actions.page_stack import Location, PageStack
+from ktui.tui.actions.page_stack import Location, PageStack, ScreenName
 from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.application import startup_preview
+from ktui.tui.application._pinned_tail import PinnedTail, tail_segments
 from ktui.tui.application._saved_commands import navigation_text
 from ktui.tui.application.availability import disabled_reason
 from ktui.tui.application.bindings import bindings, palette_entries
@@ -142,6 +143,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.header = StatusLine(id="header")
         self.tab_bar = ScreenTabs()
         self.pages = Pages(self.state, self.page_stack.here)
+        self._pinned_tail = PinnedTail()
         self.filter_bar = FilterBar()
         self._filtered_view = self.pages.view
         """The view that the filter bar applies to. The bar's messages can arrive after another view is shown."""
@@ -155,6 +157,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         yield self.header
         yield self.tab_bar
         yield self.pages
+        yield self._pinned_tail
         if self._demo_hint is not None:
             yield self._demo_hint
         yield self.filter_bar
@@ -238,9 +241,12 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         self.update_subscriptions()
 
     def show_header(self, *, with_tabs: bool = True) -> None:
-        """Update the header, the browser tab and, if `with_tabs` is set, the tab bar."""
+        """Update the header, the pinned tail, the browser tab and, if `with_tabs` is set, the tab bar."""
         surroundings = self.state.surroundings(self.size.width)
-        self.header.show(header_segments(self.state.snapshot, surroundings))
+        *facts, age = header_segments(self.state.snapshot, surroundings)
+        tail = tail_segments(self.state, self.size.width, is_tail_shown=self._is_tail_shown)
+        self.header.show((*facts, *tail, age))
+        self._pinned_tail.follow(self.state, is_tail_shown=self._is_tail_shown)
         for screen in self.screen_stack:
             if isinstance(screen, Dialog) and isinstance(screen.title_bar, StatusLine):
                 screen.title_bar.show(self._dialog_title())
@@ -252,6 +258,11 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self._tab.follow(surroundings, self.page_stack.here)
         if with_tabs:
             self.tab_bar.update_tabs(self.state, self.dispatch.offered(), self.page_stack.places)
+
+    @property
+    def _is_tail_shown(self) -> bool:
+        here = self.page_stack.here
+        return here.screen == ScreenName.TAIL and here.subject is not None
 
     def make_title_bar(self) -> StatusLine:
         """Return the title bar for a new dialog, which `show_header` then updates."""
@@ -315,6 +326,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self.show_keys()
         if self._redraw_schedule.is_due() or has_lock_changed:
             self._redraw_live_values(with_tabs=has_lock_changed)
+        else:
+            self._pinned_tail.follow(self.state, is_tail_shown=self._is_tail_shown)
 
     def _redraw_live_values(self, *, with_tabs: bool = True) -> None:
         """Redraw rates, groups, events and times when the cluster metadata has not changed."""
@@ -495,18 +508,10 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self.remark(f'Theme: {theme}. To keep it, set theme = "{theme}" in config.toml.')
 
     def show_help(self) -> None:
-        """Open the help screen for the current view."""
-        from ktui.tui.views.help.view import HelpScreen, help_lines
+        """Open the help page for the current view."""
+        from ktui.tui.application._help import open_help
 
-        state = self.state
-        lines = help_lines(
-            self.dispatch.offered(),
-            state.settings.keymap,
-            state.newest_rates,
-            is_replay=state.player is not None,
-            page=self.pages.view.ABOUT,
-        )
-        self.push_screen(HelpScreen(lines, SCREENS[self.page_stack.here.screen].label))
+        open_help(self, self.dispatch, self.pages.view, SCREENS[self.page_stack.here.screen].label)
 
     def capture_screen(self) -> None:
         """Save the screen as SVG and text files, and report the result."""

@@ -20,7 +20,7 @@ MODULES: Final = (
         if view
     ),
     "ktui.tui.dialogs._quitting",
-    "ktui.tui.views.help.view",
+    "ktui.tui.application._help",
     "ktui.tui.views.tail.export_matches",
     "ktui.tui.views.topics.choice",
     "ktui.tui.dialogs.opening",

@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Iterable
 from datetime import tzinfo
 from functools import cached_property
+from typing import TYPE_CHECKING
 from uuid import UUID
 
 from ktui.adapters.changes.audit import default_state_folder
@@ -36,6 +37,9 @@ from ktui.tui.tty.terminal import is_served
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.lines.segments import required_width
 from ktui.widgets.text.cells import Line
+
+if TYPE_CHECKING:
+    from ktui.tui.console._background_tail import BackgroundTail
 
 Clock = Callable[[], float]
 PACE_STEP = 2.0
@@ -85,6 +89,8 @@ class ConsoleState:
         )
         remembers = settings.remembers and player is None
         self._memory = ConsoleMemory(default_state_folder() / "consoles" if remembers else None, clock)
+        self._tail: BackgroundTail | None = None
+        """The tail that the Records screen opened last."""
         self._clock = clock if player is None else player.clock
         self.monotonic = monotonic
         self._paused_at: float | None = None

@@ -10,6 +10,7 @@ from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Selection, SelectionSource
+from ktui.tui.lists._partition_name import named_partition
 from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
@@ -33,10 +34,10 @@ def complete_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
 def _command_for_topic(snapshot: ClusterSnapshot, word: str, rest: str) -> str | None:
     """Return the command implied by typing a topic name, or None if the word is not a topic.
 
-    `:orders` opens that topic, and `:orders c42` searches it for the key.
+    `:orders` opens that topic, `:orders c42` searches it for the key, and `:orders-3` shows that partition.
     """
     if snapshot.topics.get(word) is None:
-        return None
+        return "partitions" if not rest and named_partition(word, snapshot.topics) else None
     return ScreenName.TAIL if rest else ScreenName.TOPIC
 
 
@@ -176,6 +177,9 @@ RESOURCE_TYPE: Final = ResourceType(
         Command("internal", "i", "internal", "show or hide internal topics", HelpGroup.SHOWING,
                 aliases=("internal",), is_local=True, where=CommandLocation("topics"),
                 keywords="system topics, hidden topics, __consumer_offsets"),
+        Command("break-down", "vertical_line", "break down", "chart the busiest partitions or brokers too",
+                HelpGroup.SHOWING, shown="|", aliases=("split-chart",), is_local=True, where=CommandLocation("chart"),
+                keywords="per partition, per broker, more series"),
         Command("shorter", "left_square_bracket", "zoom in", "show a shorter time range", HelpGroup.SHOWING,
                 shown="[", aliases=("zoom-in",), is_local=True, where=CommandLocation("chart")),
         Command("longer", "right_square_bracket", "zoom out", "show a longer time range", HelpGroup.SHOWING,

@@ -77,6 +77,8 @@ class ChartQuery:
     zone: tzinfo | None = None
     past: PastTraffic | None = None
     """The traffic to draw before the live samples."""
+    breakdown: tuple[RateKey, ...] | None = None
+    """The partitions or brokers to draw beside their total, or None for those that are the busiest now."""
 
 
 def make_chart_subject(topics: Iterable[str], partitions: Mapping[str, Iterable[int]]) -> ChartSubject:
@@ -183,6 +185,8 @@ def _breakdown_keys(query: ChartQuery, rates: RatesSnapshot, snapshot: ClusterSn
     Partitions have only five minutes of history, so longer spans have no partition series.
     """
     subject, span = query.subject, query.span
+    if query.breakdown is not None:
+        return query.breakdown if subject is None or span is SPANS[0] else ()
     if subject is None:
         return _busiest_keys((broker.id for broker in snapshot.brokers), rates, span)
     keys = parse_chart_subject(subject)

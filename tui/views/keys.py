@@ -44,6 +44,8 @@ COMMAND_LINE_KEY_HINTS: Final[tuple[KeyEntry, ...]] = (
     ("enter", "run"), ("tab", "complete"), ("↑ ↓", "history"), ("^p", "search commands"), ("esc", "cancel"),
 )  # fmt: skip
 _GAP: Final = 2
+_MAX_SCREEN_KEYS: Final = 6
+"""The number of hints for the screen itself. More would hide the ones that matter, and the help lists the rest."""
 
 
 def key_bar_entries(
@@ -72,9 +74,13 @@ def key_bar_entries(
     while len(fixed_entries) > 1 and not _fits(fixed_entries, width):
         fixed_entries.pop(0)
     entries: list[KeyEntry] = []
+    room = _MAX_SCREEN_KEYS
     for name in dict.fromkeys((*first, *_COMMAND_ORDER)):
         has_yielded_key = keymap.get(name) == ""
         if name not in offered or has_yielded_key or (misleading.get(name) and name not in first):
+            continue
+        is_counted = name not in _ALWAYS_SHOWN and not BY_NAME[name].in_replay
+        if is_counted and (room := room - 1) < 0:
             continue
         if not _fits([*entries, entry(name), *fixed_entries], width):
             break

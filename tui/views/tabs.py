@@ -80,10 +80,12 @@ def _problem_badge(problems: Sequence[Problem]) -> TextRun | None:
     if not problems:
         return None
     is_critical = any(problem.severity is Severity.RED for problem in problems)
-    return TextRun(number(len(problems)), SEVERITY_TONE[Severity.RED if is_critical else Severity.AMBER])
+    # Without the symbol, a count would read as the next tab's key.
+    symbol, severity = ("✕", Severity.RED) if is_critical else ("▲", Severity.AMBER)
+    return TextRun(f"{symbol}{number(len(problems))}", SEVERITY_TONE[severity])
 
 
 def _event_badge(timeline: TimelineSnapshot) -> TextRun | None:
     """Return the number of unresolved event groups, or None if there are none."""
     open_count = sum(group.is_open for group in timeline.stories)
-    return TextRun(number(open_count), Tone.WARN) if open_count else None
+    return TextRun(f"▲{number(open_count)}", Tone.WARN) if open_count else None

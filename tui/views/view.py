@@ -117,6 +117,9 @@ class View(Vertical):
     def _start_over(self) -> None:
         """Reset whatever could mislead a user who opens the screen by its own key, instead of going back to it."""
 
+    def _close(self) -> None:
+        """Note that the user is going back from this view, rather than switching to another screen."""
+
     def hide(self) -> None:
         self.is_shown = False
         self.display = False
@@ -177,8 +180,9 @@ class View(Vertical):
         return text
 
     def all_commands(self) -> frozenset[str]:
-        """Return the names of the view's own commands and of the commands that every table has."""
-        return self.offered_commands() | self.table_commands()
+        """Return the names of the commands of the view, of every table, and of a tail that is out of sight."""
+        names, tail = self.offered_commands() | self.table_commands(), self.state._tail
+        return names | {"pin-tail", "stop-reading"} if tail and (tail.is_running or tail.is_pinned) else names
 
     # Hooks for `TableScreen`
 

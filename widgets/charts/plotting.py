@@ -122,9 +122,9 @@ def _marker(plotext: Any, symbol: str, number: int) -> Any:
 
 
 def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None:
-    """Add a curve to the plotext figure, with its past in heavy lines, and its lower bounds and estimates shaded."""
+    """Add a curve to the plotext figure, with its past dotted, and its lower bounds and estimates shaded."""
     live, past, shaded = (
-        ("braille", "hd", "░") if glyphs is Glyphs.BLOCKS else (curve.letter or "*", "#", "/")
+        ("hd", "braille", "░") if glyphs is Glyphs.BLOCKS else (curve.letter or "*", ":", "/")
     )
     symbols: dict[type, str] = {PastRate: past, PastEstimate: shaded, LowerBound: shaded}
     parts: dict[str, list[list[tuple[float, float]]]] = {past: [], live: [], shaded: []}

@@ -163,10 +163,15 @@ class FormScreen(Dialog[dict[str, str] | None]):
     def on_mount(self) -> None:
         self._intro.display = bool(self._intro.lines)
         if self._rows:
-            self._rows[0].field.focus()
+            first = self._first_field()
+            next((row for row in self._rows if row.spec.key == first), self._rows[0]).field.focus()
         self._update_from_values()
         if self._initial_error:
             self._show_message(self._initial_error, Tone.BAD)
+
+    def _first_field(self) -> str | None:
+        """Return the key of the field that has the focus at first, or None for the top one."""
+        return None
 
     def scrolling_part(self) -> Widget:
         """Return the list of fields, which scrolls if it does not fit."""

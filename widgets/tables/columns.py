@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import pairwise
 
 from ktui.frozen import frozen
-from ktui.widgets.text.cells import ColumnSpec
+from ktui.widgets.text.cells import Align, ColumnSpec
 
 GAP = 1
+_MIN_SPARE_FOR_WIDE_GAPS = 12
 MAX_SPREAD_WIDTH = 200
 """The width beyond which only the last column grows, so that names stay close enough to their numbers to follow."""
 
@@ -21,12 +23,14 @@ class PlacedColumn:
     spec: ColumnSpec
     start: int
     width: int
+    gap: int = GAP
+    """The number of blank cells after the column."""
 
 
 def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[PlacedColumn, ...]:
     """Choose the columns that fit in `width` cells and assign their positions and widths.
 
-    Columns keep their order and are one cell apart.
+    Columns keep their order and are one cell apart, or two where their texts would touch and there is room.
     """
     visible = _fitting_columns(columns, width)
     widths = {index: columns[index].narrowest_width for index in visible}
@@ -35,6 +39,8 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[PlacedColumn, ..
         extra = max(0, min(spare, columns[index].width - widths[index]))
         widths[index] += extra
         spare -= extra
+    touching = _touching_columns(columns, visible) if spare >= _MIN_SPARE_FOR_WIDE_GAPS else set()
+    spare -= len(touching)
     excess = max(0, min(spare, width - MAX_SPREAD_WIDTH))
     spare -= excess
     growing = [index for index in visible if columns[index].grow]
@@ -44,7 +50,7 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[PlacedColumn, ..
             share = min(share, max(0, columns[index].max_width - widths[index]))
         widths[index] += share
         spare -= share
-    return _place_columns(columns, widths)
+    return _place_columns(columns, widths, touching)
 
 
 def lay_out_with(columns: Sequence[ColumnSpec], width: int, wanted: str | None) -> tuple[PlacedColumn, ...]:
@@ -77,11 +83,22 @@ def _total_width(widths: dict[int, int]) -> int:
     return sum(widths.values()) + GAP * max(0, len(widths) - 1)
 
 
-def _place_columns(columns: Sequence[ColumnSpec], widths: dict[int, int]) -> tuple[PlacedColumn, ...]:
+def _touching_columns(columns: Sequence[ColumnSpec], visible: Sequence[int]) -> set[int]:
+    """Return the right-aligned columns before a left-aligned one. An untitled gauge stays next to its number."""
+    return {
+        left
+        for left, right in pairwise(visible)
+        if (columns[left].align, columns[right].align) == (Align.RIGHT, Align.LEFT) and columns[right].title
+    }
+
+
+def _place_columns(
+    columns: Sequence[ColumnSpec], widths: dict[int, int], touching: set[int]
+) -> tuple[PlacedColumn, ...]:
     """Position the columns from left to right, given their widths by index."""
     placed: list[PlacedColumn] = []
     start = 0
     for index, width in widths.items():
-        placed.append(PlacedColumn(index, columns[index], start, width))
-        start += width + GAP
+        placed.append(PlacedColumn(index, columns[index], start, width, GAP + (index in touching)))
+        start += width + placed[-1].gap
     return tuple(placed)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui.widgets.tables.columns import GAP, PlacedColumn
+from ktui.widgets.tables.columns import PlacedColumn
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import SELECTED_MARK, Align, Cell, Line, TextRun, Tone, as_line
 from ktui.widgets.text.distinct_names import cut_distinct
@@ -35,7 +35,7 @@ def header_line(columns: Sequence[PlacedColumn], sort: tuple[str, bool] | None) 
         title = fit(spec.title, placed.width - (0 if is_full else len(arrow)), spec.align)
         if arrow and spec.align is Align.LEFT:
             title = title.rstrip()
-        parts.append(fit(title + arrow, placed.width + GAP))
+        parts.append(fit(title + arrow, placed.width + placed.gap))
     return TextRun("".join(parts).rstrip(), Tone.TITLE)
 
 
@@ -59,7 +59,7 @@ def row_runs(
         cell: Cell = row.cells[placed.index] if placed.index < len(row.cells) else ()
         yield from _fit_cell(as_line(cell), column_width, placed, clipped)
         used += column_width
-        gap = min(GAP, width - used)
+        gap = min(placed.gap, width - used)
         yield TextRun(" " * gap)
         used += gap
     yield TextRun(" " * (width - used))

@@ -8,7 +8,7 @@ from rich.style import Style
 from textual.strip import Strip
 
 from ktui.aliases import method_aliases
-from ktui.widgets.tables.columns import GAP, PlacedColumn, lay_out_with
+from ktui.widgets.tables.columns import PlacedColumn, lay_out_with
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.tables.table_lines import GUTTER, NO_CLIPPED_NAMES, clip_lookalikes, header_line, row_runs
 from ktui.widgets.text.cells import ColumnSpec, TextRun, Tone, line
@@ -57,7 +57,7 @@ class TablePainter:
         """Return the key of the column at cell `x`, or None if there is none."""
         for placed in self.column_layout(width):
             start = placed.start + GUTTER
-            if start <= x < start + placed.width + GAP:
+            if start <= x < start + placed.width + placed.gap:
                 return placed.spec.key
         return None
 

@@ -420,7 +420,7 @@ def _undo_text(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -
     for key in (*change.sets, *change.deletes):
         value = current.get(key)
         if value is None or value.source is not own_source:
-            steps.append(f"delete {key}")
+            steps.append(f"reset {key}")
         elif value.value is not None:
             steps.append(f"set {key}={value.value}")
         else:

@@ -256,7 +256,7 @@ async def test_letters_typed_into_a_bar_run_no_command() -> None:
 
 async def test_help_is_made_from_the_commands() -> None:
     async with console(small(), size=(80, 260)) as ui:
-        await ui.press("3", "question_mark")
+        await ui.press("3", "question_mark", "tab")
         assert ui.lines[0].startswith(" Help  Topics")
         assert ":problems [filter]       list current problems, most severe first" in ui.text
         assert ui.line_with("^d").endswith("delete the selected topic or other item")

@@ -23,8 +23,8 @@ async def test_settings_of_a_broker_with_where_they_come_from(stage: Stage) -> N
         assert "***" in ui.line_with("sasl.password")
         assert "restart" in ui.line_with("node.id")
         await opened(ui, "e")
-        assert "> log.retention.ms" in ui.text
-        await ui.press("tab", "right", "ctrl+s")
+        assert "> 7" in ui.text
+        await ui.press("shift+tab", "right", "ctrl+s")
         await ui.until(lambda: "log.retention.ms   7 (broker) → inherited value" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
@@ -51,7 +51,7 @@ async def test_a_setting_of_all_brokers_is_changed_from_that_of_one(stage: Stage
         await ui.press("2", "d")
         await ui.until(lambda: "this broker" in ui.text)
         await opened(ui, "e")
-        await ui.press("tab", "tab", "backspace")
+        await ui.press("backspace")
         await ui.type("9")
         await ui.press("tab", "right")
         assert "all brokers" in ui.text

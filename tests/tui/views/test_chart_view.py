@@ -194,3 +194,15 @@ async def test_a_line_that_filters_nothing_is_not_kept_when_a_tab_is_clicked() -
         chart = ui.app.pages.view
         await ui.app.dispatch.run("topics")
         assert chart.filter_text == ""
+
+
+async def test_a_chart_has_one_series_until_it_is_broken_down():
+    async with console(small()) as ui:
+        await ui.move(busy())
+        await ui.command("chart orders")
+        chart = ui.app.pages.view._chart
+        assert [series.name for series in chart.data.series] == ["orders"]
+        await ui.press("vertical_line")
+        assert [series.name for series in chart.data.series][:2] == ["orders", "p0"]
+        await ui.press("vertical_line")
+        assert len(chart.data.series) == 1

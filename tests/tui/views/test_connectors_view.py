@@ -245,7 +245,7 @@ async def test_sinks_are_in_the_order_of_their_lag(stub: StubWorker, ui: Console
 
 
 async def test_the_tab_of_connectors_is_there_where_a_worker_is_named(ui: Console) -> None:
-    await ui.until(lambda: "0!" in ui.lines[1])
+    await ui.until(lambda: "0▲" in ui.lines[1])
     await ui.press("0")
     await ui.until(lambda: CAUSE in ui.text)
     async with console(small(), size=(120, 30)) as without:

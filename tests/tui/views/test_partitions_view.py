@@ -184,3 +184,21 @@ async def test_topics_that_may_not_be_seen_are_not_called_well() -> None:
             await ui.press(*keys)
             await ui.until(lambda: NO_VISIBLE_TOPICS_MESSAGE[:40] in ui.text)
             assert "have problems" not in ui.text
+
+
+def listed_partitions(ui):
+    model = ui.app.pages.view.table.model
+    return [(found.name, index) for found, index in map(model.at, range(model.count))]
+
+
+@pytest.mark.parametrize("text", ["orders-3", "orders 3"])
+async def test_a_partition_is_found_by_its_name(text):
+    async with console(kraft([topic("orders", 40), topic("old-orders", 6)])) as ui:
+        await ui.press("4", "slash", *text, "enter")
+        assert listed_partitions(ui) == [("orders", 3)]
+
+
+async def test_a_partitions_name_is_a_command_and_still_matches_topics():
+    async with console(kraft([topic("orders", 6), topic("orders-3x", 2)])) as ui:
+        await ui.command("orders-3")
+        assert listed_partitions(ui) == [("orders", 3), ("orders-3x", 0), ("orders-3x", 1)]

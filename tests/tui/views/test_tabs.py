@@ -25,10 +25,10 @@ def test_only_what_is_not_well_is_told() -> None:
     note = Problem(ProblemKind.GROUP_BEHIND, ProblemSubject(group="b"), Severity.NOTE)
     badges = tab_badges(ProblemsSnapshot((gone, caused, late, note)))
     assert {screen: (run.text, run.tone) for screen, run in badges.items()} == {
-        "brokers": ("1", Tone.BAD),
-        "problems": ("2", Tone.BAD),
-        "groups": ("1", Tone.WARN),
-        "connectors": ("1", Tone.WARN),
+        "brokers": ("✕1", Tone.BAD),
+        "problems": ("✕2", Tone.BAD),
+        "groups": ("▲1", Tone.WARN),
+        "connectors": ("▲1", Tone.WARN),
     }
 
 

@@ -156,7 +156,7 @@ async def test_the_help_tells_what_ktui_itself_asks() -> None:
 
     async with console(small(), size=WIDE) as ui:
         await ui.move(busy(own=OwnTraffic(3.0, 12_288.0)))
-        await ui.press("question_mark", "G")
+        await ui.press("question_mark", "tab", "G")
         pages = []
         for _ in range(3):
             await ui.press("pageup")

@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
@@ -14,6 +15,7 @@ from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.views.topic.tabs import TABS
+from ktui.tui.views.topics.edit_config import EditConfigForm
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import console
 from tests.tui.views.topic.test_summary import value
@@ -172,3 +174,22 @@ async def test_a_tab_without_an_answer_says_why(cluster: Cluster, monkeypatch: p
         await ui.until(lambda: "The console is paused. Press p to resume." in ui.text)
         await ui.press("p")
         await ui.until(lambda: "No broker is responding." in ui.text)
+
+
+async def test_the_exact_config_is_selected_and_its_value_has_the_focus(monkeypatch):
+    async def fetch(pool, topic, *, timeout_s):
+        names = ("delete.retention.ms", "retention.ms")
+        return TopicDetails(
+            {}, {}, None, tuple(value(name, "1000", ConfigSource.DEFAULT) for name in names), ()
+        )
+
+    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
+    async with console(small(), cluster=Cluster()) as ui:
+        await ui.app.dispatch.go(Location(ScreenName.TOPIC, "orders", "configuration"))
+        await ui.until(lambda: "retention.ms" in ui.text)
+        await ui.press("slash", *"retention.ms", "enter")
+        assert ui.app.pages.view.current_selection().setting == "retention.ms"
+        assert ui.keys.startswith("e edit")
+        await ui.app.push_screen(form := EditConfigForm([ConfigOwner.topic("orders")], {}, "retention.ms"))
+        await ui.press("2", "d")
+        assert (form.values()["key"], form.values()["value"]) == ("retention.ms", "2d")

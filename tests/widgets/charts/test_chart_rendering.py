@@ -14,7 +14,7 @@ from ktui.widgets.charts.chart_rendering import RenderedChart, render_chart
 from ktui.widgets.charts.marks import ChartEvent
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Tone
-from tests.widgets.chart_reading import dots, read_axes
+from tests.widgets.chart_reading import BLOCKS, dots, read_axes
 
 START = datetime(2026, 3, 28, 14, 0, 5, tzinfo=UTC)
 AT = START.timestamp()
@@ -64,7 +64,7 @@ def test_lowest_and_highest_row() -> None:
     shown = lines(one(values=values))
     top, bottom = shown[2].partition("┤")[2], shown[-3].partition("┤")[2]
     axes = read_axes("\n".join(shown), START)
-    (peak,) = [column for column, character in enumerate(shown[2]) if character > "⠀"]
+    (peak,) = [column for column, character in enumerate(shown[2]) if character in BLOCKS]
     assert top.strip()
     assert axes.time_at(peak) == pytest.approx(AT + 150, abs=axes.column_s)
     assert len(bottom.split()) <= 2
@@ -104,9 +104,7 @@ def test_several_series_are_told_apart_by_letters_and_inks() -> None:
     shown = chart.text().splitlines()
     rows = {letter: row for row, line in enumerate(shown) if row > 1 for letter in "ab" if letter in line}
     assert rows["a"] > rows["b"] == 2
-    assert {
-        ink for text, ink in chart.lines[2] if "⠒" in text or "⠉" in text or "⣀" in text or "⠤" in text
-    } == {1}
+    assert {ink for text, ink in chart.lines[2] if set(text) & set(BLOCKS)} == {1}
 
 
 def test_each_line_says_its_letter_again_and_again() -> None:
@@ -175,15 +173,15 @@ def test_no_samples_is_a_sentence(data: ChartData) -> None:
 
 def test_a_single_sample_is_drawn() -> None:
     shown = lines(ChartData("One", (ChartSeries("a", (AT,), (10.0,)),), zone=UTC))
-    assert sum(character > "⠀" for line in shown[2:] for character in line) == 1
-    assert shown[2].rstrip()[-1] > "⠀"
+    assert sum(character in BLOCKS for line in shown[2:] for character in line) == 1
+    assert shown[2].rstrip()[-1] in BLOCKS
     assert "14:00:00" in shown[-1]
 
 
 def test_only_zeros_lie_on_the_axis() -> None:
     shown = lines(one(values=(0.0,) * SECONDS))
     assert shown[-3].startswith("   0┤")
-    assert "⣀" in shown[-3] or "⠒" in shown[-3] or "⠤" in shown[-3]
+    assert set(shown[-3]) & set(BLOCKS)
 
 
 @pytest.mark.parametrize(("width", "height"), [(31, 20), (80, 7), (10, 1), (0, 0), (3, 2)])

@@ -48,7 +48,7 @@ def cursor_line(data: ChartData, start: int, step_s: int, times: TimeFormatter) 
 def legend_line(data: ChartData, glyphs: Glyphs) -> Line:
     """Name the cursor's keys and, if the chart shows the past, the kinds of lines."""
     kinds = {type(value) for series in data.series for value in series.values}
-    past, live, shaded = ("▄▄", "⠤⠤", "░░") if glyphs is Glyphs.BLOCKS else ("##", "**", "//")
+    past, live, shaded = ("⠤⠤", "▄▄", "░░") if glyphs is Glyphs.BLOCKS else ("::", "**", "//")
     parts = [f"{past} past, by record timestamp", f"{live} live"] if PastRate in kinds else []
     parts += [f"{shaded} estimate"] if PastEstimate in kinds else []
     return (

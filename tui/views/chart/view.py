@@ -11,7 +11,9 @@ from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
 from ktui.adapters.parsing.timestamps import iso_utc
+from ktui.adapters.rates.keys import RateKey
 from ktui.adapters.rates.snapshot import EMPTY_RATES
+from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.new_files import write_new_files
@@ -38,7 +40,7 @@ class ChartView(View):
         (
             ("a b c", "each line is labelled with a letter; a gap means no data"),
             ("┊", "a broker left or joined, or the controller changed"),
-            ("Heavy line", "the past, from record timestamps; ░ is an estimate"),
+            ("Dotted line", "the past, from record timestamps; ░ is an estimate"),
             ("← →", "move the cursor; shift: ten steps; ↑: to the peak"),
         ),
         (
@@ -53,6 +55,7 @@ class ChartView(View):
         "shorter": "shorter",
         "longer": "longer",
         "next-tab": "bytes, messages",
+        "break-down": "break down",
         "export": "export",
     }
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -74,6 +77,8 @@ class ChartView(View):
         self._subject: chart.ChartSubject = None
         self._measure = ThroughputMeasure.MESSAGES
         self._span = 0
+        self._breakdown: tuple[RateKey, ...] = ()
+        """The series beside the total. They are chosen once, so that their letters do not change with the ranking."""
         self._last_query: tuple[ChartQuery, int | None] | None = None
         self._past = ChartPast(state, self, self.update_view)
         self._footer = LinesPanel(wrap=True, classes="footer")
@@ -88,7 +93,7 @@ class ChartView(View):
 
     def show_location(self, place: Location) -> None:
         if place.subject != self._subject:
-            self._subject, self._cursor = place.subject, None
+            self._subject, self._cursor, self._breakdown = place.subject, None, ()
         self._span = min(self._span, len(self._spans) - 1)
         super().show_location(place)
 
@@ -180,7 +185,9 @@ class ChartView(View):
         """Return the chart's current subject, measure, time range and time zone."""
         times = self.state.times
         zone = UTC if times.is_utc else times.zone
-        return ChartQuery(self._subject, self._measure, self._spans[self._span], zone)
+        return ChartQuery(
+            self._subject, self._measure, self._spans[self._span], zone, breakdown=self._breakdown
+        )
 
     def _build_chart_data(self, query: ChartQuery) -> ChartData:
         """Compute the series and event markers for a chart query from the current rates and timeline."""
@@ -208,7 +215,15 @@ class ChartView(View):
 
     def offered_commands(self) -> frozenset[str]:
         return frozenset(
-            {"next-tab", "shorter", "longer", "export", "copy", *(("open",) if self._has_past else ())}
+            {
+                "next-tab",
+                "shorter",
+                "longer",
+                "break-down",
+                "export",
+                "copy",
+                *(("open",) if self._has_past else ()),
+            }
         )
 
     def run_command(self, name: str) -> None:
@@ -222,9 +237,24 @@ class ChartView(View):
                 )
             case "shorter" | "longer":
                 self._span = min(len(self._spans) - 1, max(0, self._span + _SPAN_STEPS[name]))
+            case "break-down":
+                self._toggle_breakdown()
             case "export":
                 self.post_message(Say(self._export()))
         self.update_view()
+
+    def _toggle_breakdown(self) -> None:
+        """Add the busiest partitions or brokers to the chart, or remove them."""
+        if self._breakdown:
+            self._breakdown = ()
+            return
+        query = replace(self._current_query(), breakdown=None)
+        self._breakdown = tuple(chart._breakdown_keys(query, self.state.rates, self.state.snapshot))
+        if not self._breakdown:
+            raise CommandError(
+                "There is nothing to break down. The cluster has a series per broker, and a single topic has "
+                "one per partition in the 5 min range."
+            )
 
     def _export(self) -> str:
         """Write the chart as text and SVG files to the current directory, and return a message about the result."""

@@ -83,7 +83,7 @@ _PERMISSION_WIDTH: Final = 27
 
 
 class HelpScreen(SafeModalScreen[None]):
-    """A scrollable help page that lists all keys, starting with those of the current view."""
+    """The scrollable reference, which has the current view's legend and all keys."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q,question_mark,f1,enter", "dismiss", "Close", show=False, id="help.close"),
@@ -196,8 +196,15 @@ def _legend_lines(symbol: str, meaning: str) -> Iterator[Line]:
 
 # Help for the current screen
 def screen_lines(page: HelpPage, offered: Collection[str], keymap: Mapping[str, str]) -> Iterator[Line]:
-    """Yield the screen's purpose, the keys that work on it now, and then its legend."""
+    """Yield the screen's purpose, its legend, and the keys that work on it now."""
     yield (TextRun(page.answers, Tone.TITLE),)
+    if page.words:
+        yield ()
+        yield (TextRun("Legend", Tone.TITLE),)
+    for term, meaning in page.words:
+        yield (TextRun(f"  {fit(term, TERM_WIDTH)} ", Tone.ACCENT), TextRun(meaning))
+    yield ()
+    yield (TextRun("Keys on this screen", Tone.TITLE),)
     for name, purpose in page.next:
         if name in offered:
             yield (
@@ -208,11 +215,6 @@ def screen_lines(page: HelpPage, offered: Collection[str], keymap: Mapping[str, 
         yield from _wrap_with_hanging_indent(
             (TextRun(f"  {fit(key, TERM_WIDTH)} ", Tone.KEY),), TextRun(purpose)
         )
-    if page.words:
-        yield ()
-        yield (TextRun("Legend", Tone.TITLE),)
-    for term, meaning in page.words:
-        yield (TextRun(f"  {fit(term, TERM_WIDTH)} ", Tone.ACCENT), TextRun(meaning))
 
 
 def _other_keys(

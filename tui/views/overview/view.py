@@ -53,7 +53,10 @@ class OverviewView(View):
         "Cluster health, throughput, consumer lag and recent events.",
         (
             ("Top panel", "the worst problem, its impact and the next step"),
-            ("Brokers", "● up, ▲ fenced, ▼ shutting down, ✕ missing"),
+            ("+26 internal", "messages per second on Kafka's own topics"),
+            ("⡇ past", "traffic before ktui started, from record timestamps"),
+            ("Bright blue", "the newest part of a curve"),
+            ("Brokers", "ID and rack; ● up, ▲ fenced, ▼ shutting down, ✕ missing"),
             ("Busiest topics", '30-second average; "before" is the earlier rate'),
             ("Groups", "lagging groups first, with their lag and time lag"),
         ),
@@ -69,9 +72,9 @@ class OverviewView(View):
         "open": "open",
         "next-tab": "next panel",
         "create": "new topic",
-        "schema-here": "schemas",
         "chart": "chart",
         "elect": "elect leaders",
+        "schema-here": "schemas",
     }
 
     def __init__(self, state: ConsoleState) -> None:

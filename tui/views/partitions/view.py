@@ -19,6 +19,7 @@ from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import OF_PARTITIONS, RATE
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists import partition_filters
+from ktui.tui.lists._partition_name import named_partition
 from ktui.tui.lists.cached_order import CachedOrder
 from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.partition_filters import BrokerPartitionFilter
@@ -64,7 +65,7 @@ class PartitionTableView(TableView):
         super().__init__(state)
         self._change_marks = ChangeMarks(state.monotonic)
         self._name_selector: TopicSelector | None = None
-        self._name_selector_text = ""
+        self._name_selector_key: Hashable = None
         self._selector: PartitionSelector | None = None
         self._selector_key: Hashable = None
         self._order: CachedOrder[OrderedPartitions] = CachedOrder(state.monotonic)
@@ -94,12 +95,13 @@ class PartitionTableView(TableView):
     def _build_rows(self, *, is_complete: bool) -> Steps[RowModel]:
         """Build a model of the partitions that pass the filters. Unless `is_complete`, a sorted one is limited."""
         snapshot = self.state.snapshot
-        topics = yield from self._filter_by_name(snapshot.topics)
+        named = named_partition(self.name_filter.text, snapshot.topics)
+        topics = yield from self._filter_by_name(snapshot.topics, named)
         index: PartitionIndex = AllPartitions(topics)
         filter_key = self.filter_key()
-        if filter_key is not None:
-            if filter_key != self._selector_key or self._selector is None:
-                self._selector, self._selector_key = self.create_selector(), filter_key
+        if filter_key is not None or named is not None:
+            if (filter_key, named) != self._selector_key or self._selector is None:
+                self._selector, self._selector_key = self._selector_for(named), (filter_key, named)
             index = yield from self._selector.select(topics)
         column, is_descending = self.sort
         if column != "topic":
@@ -129,17 +131,23 @@ class PartitionTableView(TableView):
             return size_sort_key(self.state.snapshot.sizes, self.size_broker)
         return rate_sort_key(self.state.rates) if column == RATE else column
 
-    def _filter_by_name(self, topics: TopicMap) -> Steps[TopicMap]:
-        """Return the topics that match the name filter."""
-        text = self.name_filter.text
+    def _selector_for(self, named: tuple[str, int] | None) -> PartitionSelector:
+        """Create the screen's selector, narrowed to one partition of a topic if the filter names one."""
+        if self.filter_key() is None:
+            selector = PartitionSelector(lambda topic: range(topic.partition_count))
+        else:
+            selector = self.create_selector()
+        return selector if named is None else selector._narrowed_to(*named)
+
+    def _filter_by_name(self, topics: TopicMap, named: tuple[str, int] | None) -> Steps[TopicMap]:
+        """Return the topics that match the name filter, and that of the partition which it names."""
         if self.name_filter.is_empty:
             return topics
-        if text != self._name_selector_text or self._name_selector is None:
-            matches = self.name_filter.matches
-            self._name_selector, self._name_selector_text = (
-                TopicSelector(lambda topic: matches(topic.name)),
-                text,
-            )
+        key = (self.name_filter.text, named)
+        if key != self._name_selector_key or self._name_selector is None:
+            matches, parent = self.name_filter.matches, named and named[0]
+            self._name_selector = TopicSelector(lambda topic: topic.name == parent or matches(topic.name))
+            self._name_selector_key = key
         return (yield from self._name_selector.select(topics))
 
     def _visible_partitions(self) -> Iterator[tuple[Topic, int]]:
@@ -234,6 +242,10 @@ class PartitionsView(PartitionTableView):
             ("elect", "elect preferred leaders"),
         ),
     )
+    KEYS: ClassVar[Mapping[str, str]] = {
+        "open": "open", "elect-unclean": "unclean election", "filter": "filter", "problems-only": "problems",
+        "sort": "sort", "elect": "elect", "move": "reassign",
+    }  # fmt: skip
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -288,8 +300,10 @@ class BrokerPartitionsView(PartitionTableView):
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "open",
-        "sort": "sort",
+        "leaders-only": "leaders",
+        "out-of-sync": "out of sync",
         "move": "reassign",
+        "describe": "configs",
         "log-levels": "log levels",
     }
 

@@ -24,9 +24,9 @@ from ktui.tui.console.settings import ConsoleSettings
 INITIAL_OFFSETS_BACK: Final = 20
 """The number of recent offsets per partition that are read at first, to show what the topic contains."""
 KEY_SEARCH_OFFSETS_BACK: Final = 10_000
-"""The number of recent offsets per partition that are searched for an exact key.
+"""The number of recent offsets per partition that are searched for a key, or with any other filter.
 
-A given key is rarely among the last few records. This takes a few seconds, and usually reads one partition.
+A match is rarely among the last few records. For a key, this takes a few seconds and usually reads one partition.
 """
 MIN_RATE_LIMIT: Final = 100_000
 MAX_RATE_LIMIT: Final = 1_000_000_000
@@ -59,7 +59,7 @@ def default_start(wanted: Filter, topic: str = "") -> Start:
     """
     if is_multi_topic(topic) and not wanted.matches_all:
         return EARLIEST
-    return LastRecords(INITIAL_OFFSETS_BACK if wanted.exact_key is None else KEY_SEARCH_OFFSETS_BACK)
+    return LastRecords(INITIAL_OFFSETS_BACK if wanted.matches_all else KEY_SEARCH_OFFSETS_BACK)
 
 
 def with_filter(spec: TailSpec, wanted: Filter) -> TailSpec:

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 FETCH_TIMEOUT_S = 15.0
 """The timeout for fetching a record or its neighbours."""
 HIDDEN_TIMEOUT_S: Final = 60.0
-"""The time after which a tail that is not visible is stopped, because it puts load on the brokers."""
+"""The time after which a tail that the user went back from is stopped, because it puts load on the brokers."""
 EMPTY_WINDOW: Final = TailSnapshot(TailSpec("")).window
 
 

@@ -37,6 +37,7 @@ from ktui.tui.views.keys import RECORD_FILTER_KEY_HINTS
 from ktui.tui.views.messages import Navigate, Say
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
+from ktui.tui.views.tail._background import TailSummary
 from ktui.tui.views.tail.filter_stack import FilterStack, key_filter
 from ktui.tui.views.tail.formats import FORMAT_COMMANDS, format_labels, with_format
 from ktui.tui.views.tail.queries import QueryRun, counting_by, query_labels
@@ -81,10 +82,10 @@ class TailView(View):
     FILTER_HINTS = RECORD_FILTER_KEY_HINTS
     BORROWED_KEYS: ClassVar[Mapping[str, str]] = {"scale": "only-key"}
     KEYS: ClassVar[Mapping[str, str]] = {
-        "filter": "search", "from": "from", "follow": "follow", "open": "open",
-        "tail": "choose topic", "produce": "produce", "command": "cmd", "count": "count",
-        "remove-filter": "remove filter", "find-elsewhere": "trace",
-        "schema-here": "schema", "all-partitions": "all partitions", "export": "export", "copy": "copy",
+        "filter": "search", "from": "from", "follow": "follow", "open": "open", "pin-tail": "pin",
+        "schema-here": "schema", "tail": "topics", "produce": "produce", "command": "cmd", "count": "count",
+        "remove-filter": "remove filter", "find-elsewhere": "trace", "all-partitions": "all partitions",
+        "export": "export", "copy": "copy",
     }  # fmt: skip
 
     class Arrived(Message):
@@ -125,7 +126,9 @@ class TailView(View):
         self._filter_error = ""
         self._command_record: Record | None = None
         """The record that a command from the record page acts on. It may be a neighbour that is not in the list."""
+        self._summary: TailSummary | None = None
         self._stop_timer: Timer | None = None
+        self._restarts_when_shown = False
         self.away: str | None = None
         """The message that explains why the tail was stopped in the background, or None if it was not."""
 
@@ -146,19 +149,33 @@ class TailView(View):
         if self._stop_timer is not None:
             self._stop_timer.stop()
             self._stop_timer = None
+        if self._summary is not None:
+            self._summary.is_closed = False
         if place.subject is not None and place != self._start_location:
             self._switch_location(place)
-        elif self.away and self._run and self.lines.is_following and can_restart_cheaply(self._run.spec):
+        elif self._restarts_when_shown and self._run and can_restart_cheaply(self._run.spec):
             self._start_tail(self._run.spec)
         self._panes.fit(self.app.size)
         super().show_location(place)
         self._pacing.draw_now()
 
-    def hide(self) -> None:
-        """Hide the view, and schedule the tail to stop if the view stays hidden."""
-        super().hide()
-        if self._run is not None and self._stop_timer is None:
+    def _close(self) -> None:
+        """Schedule the tail to stop, so that a quick look at a topic does not leave a consumer behind."""
+        if self._summary is not None and not self._summary.is_pinned:
+            self._summary.is_closed = True
             self._stop_timer = self.set_timer(HIDDEN_TIMEOUT_S, self._stop_if_hidden)
+
+    def _stop_from_elsewhere(self) -> None:
+        """Stop and unpin the tail at the user's request on another screen. Its records stay."""
+        if self._run is not None and self._summary is not None:
+            self._run.stop()
+            self._summary.is_pinned = False
+            self.away = f"Stopped. {self._resume_hint}"
+
+    @property
+    def _resume_hint(self) -> str:
+        action = "search again" if is_multi_topic(self._topic) else "resume"
+        return f"Press {self.state.key('follow')} to {action}."
 
     def on_unmount(self) -> None:
         if self._run is not None:
@@ -169,10 +186,8 @@ class TailView(View):
         self._stop_timer = None
         if self._run is not None and not self.is_shown:
             self._run.stop()
-            action = "search again" if is_multi_topic(self._topic) else "resume"
-            self.away = (
-                f"Stopped after one minute in the background. Press {self.state.key('follow')} to {action}."
-            )
+            self.away = f"Stopped after one minute in the background. {self._resume_hint}"
+            self._restarts_when_shown = self.lines.is_following
 
     def _switch_location(self, location: Location) -> None:
         """Open a location, or restore the tail from which the user went to a count and then to its records."""
@@ -197,6 +212,9 @@ class TailView(View):
         self._show_tail(location, spec, FilterStack().add(spec.filter), bool(location.start))
 
     def _show_tail(self, location: Location, spec: TailSpec, filters: FilterStack, has_start: bool) -> None:
+        if self._summary is not None and self._summary.is_pinned and spec.topic != self._topic:
+            self._summary.is_pinned = False
+            self.post_message(Say(f"This tail replaces the pinned tail of {self._summary.topic}."))
         self._topic, self._filters, self._has_chosen_start = spec.topic, filters, has_start
         self._start_location, self._is_changed_since, self._filter_draft = location, False, ""
         self.decoder.formats = spec.formats
@@ -212,10 +230,15 @@ class TailView(View):
         """Stop any running tail and start a new one with `spec`."""
         if self._run is not None:
             self._run.stop()
-        self.away = None
+        self.away, self._restarts_when_shown = None, False
         self._tail = self._list.revision = self._list.in_full = None
         self.lines.empty_text = "Reading…"
         self._run = QueryRun(self.state, spec, lambda run: self.post_message(self.Arrived(run)))
+        is_pinned = self._summary is not None and self._summary.is_pinned
+        self.state._tail = self._summary = TailSummary(
+            self.state, self.decoder, self._run, self._stop_from_elsewhere
+        )
+        self._summary.is_pinned = is_pinned
         self._update_footer()
 
     def _parse_filter(self, text: str) -> Filter | None:

@@ -12,7 +12,6 @@ from textual.widget import Widget
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.snapshot import GroupInterest
-from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import RateRenderer
@@ -186,13 +185,17 @@ class TopicView(TabbedView):
         return self._active_tab.name_filter.remark
 
     def priority_keys(self) -> Mapping[str, str]:
-        """Return the key bar's labels, which include the schema command if a Schema Registry is configured."""
-        keys = self.KEYS
+        """Return the key bar's labels for the active tab."""
+        if self.tab == "configuration":
+            return {"edit-config": "edit", "open": "details", "next-tab": "next tab", "filter": "filter"}
+        keys = {
+            "open": "tail partition" if self.tab == PartitionsTab.NAME else "open",
+            "next-tab": "next tab",
+        }
+        keys |= {"elect-unclean": "unclean election", "tail-here": "tail"}
         if self.state.settings.schema_registry is not None:
-            keys = {name: BY_NAME[name].title for name in ("open", "next-tab", "tail-here", "schema-here")}
-        if self.tab != PartitionsTab.NAME:
-            return keys
-        return {**keys, "open": "tail partition"}
+            keys["schema-here"] = "schema"
+        return {**keys, "chart": "chart", "add-partitions": "add partitions", "delete": "delete"}
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the commands that apply to the topic and the active tab."""
@@ -222,6 +225,8 @@ class TopicView(TabbedView):
     def set_filter(self, text: str) -> None:
         self._active_tab.name_filter = NameFilter(text)
         self.update_view()
+        # retention.ms also matches delete.retention.ms, which is listed first.
+        self._active_tab.table.move_to_key(text.strip())
 
     @on(BigTable.Selected)
     def _open_row(self, event: BigTable.Selected) -> None:

@@ -68,7 +68,7 @@ class EditConfigForm(FormScreen):
         self._known = {name: value for name, value in known.items() if not value.is_read_only}
         value = self._known.get(key or "")
         text = "" if value is None or value.is_sensitive or value.value is None else value.value
-        self._prefilled_value = text
+        self._prefilled_value, self._is_config_chosen = text, bool(key)
         names = _sort_suggestions(self._known)
         fields: tuple[FieldSpec, ...] = (
             FieldSpec(
@@ -93,6 +93,10 @@ class EditConfigForm(FormScreen):
             action="Preview changes",
             intro=(line(TextRun("Only the configs that you specify are changed.", Tone.MUTED)),),
         )
+
+    def _first_field(self) -> str | None:
+        """Start at the value if the config is already chosen, so that typing does not overwrite its name."""
+        return "value" if self._is_config_chosen else None
 
     def values(self) -> dict[str, str]:
         """Return the form's values, with the config name completed from its prefix."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from dataclasses import replace
-from itertools import takewhile
 from typing import ClassVar, Final
 
 from textual import on
@@ -78,8 +77,7 @@ class TopicsView(DetailedTableView):
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "filter": "filter", "tail-here": "tail", "mark": "mark", "edit-config": "edit", "create": "new",
-        "delete": "delete", "open": "open", "sort": "sort", "schema-here": "schema",
+        "open": "open", "filter": "filter", "tail-here": "tail", "create": "new", "delete": "delete", "chart": "chart",
     }  # fmt: skip
     COLUMNS = rows.COLUMNS
     SORTS = rows.SORTS
@@ -367,11 +365,12 @@ class TopicsView(DetailedTableView):
         return super().empty_text(model)
 
     def priority_keys(self) -> Mapping[str, str]:
-        """Return the key bar's labels, with the schema command moved forward if a Schema Registry is configured."""
-        if self.state.settings.schema_registry is None or "schema-here" not in self.KEYS:
+        """Return the key bar's labels. With a Schema Registry, the schema takes the place of the chart."""
+        if self.state.settings.schema_registry is None or "chart" not in self.KEYS:
             return self.KEYS
-        up_to_delete = takewhile(lambda entry: entry[0] != "open", self.KEYS.items())
-        return {**dict(up_to_delete), "schema-here": "schema", "command": "go", **self.KEYS}
+        return {name: label for name, label in self.KEYS.items() if name != "chart"} | {
+            "schema-here": "schema"
+        }
 
     def offered_commands(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the topic under the cursor."""

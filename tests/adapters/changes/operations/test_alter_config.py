@@ -93,7 +93,7 @@ async def test_the_defaults_of_all_brokers_are_not_those_of_one(admin: FakeAdmin
     assert plan.facts == (f"{key}   2 (broker-default) → each broker's own value",)
     assert (plan.warnings, plan.undo) == ((), f"set {key}=2.")
     plan = await operator_of().plan(AlterConfig(everyone, {other: "4"}))
-    assert (plan.facts, plan.undo) == ((f"{other}   no cluster-wide default → 4",), f"delete {other}.")
+    assert (plan.facts, plan.undo) == ((f"{other}   no cluster-wide default → 4",), f"reset {other}.")
     assert (await operator_of().apply(plan, typed="yes")).is_done
     assert little.brokers[""] == {key: "2", other: "4"}
 

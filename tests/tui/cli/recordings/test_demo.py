@@ -34,7 +34,7 @@ async def test_the_hint_follows_the_incident_and_its_keys_lead_to_the_problem() 
             await ui.until(lambda: hint in ui.lines[-2])
 
         await hint_at(30, "about to begin")
-        await hint_at(55, "A broker is down. Press 5")
+        await hint_at(55, "A broker is down. Press 2")
         await hint_at(75, "A consumer group is stuck. Press 6")
         await ui.press("6")
         await ui.until(lambda: "Press enter for its partitions" in ui.lines[-2])

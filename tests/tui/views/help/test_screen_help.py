@@ -23,18 +23,18 @@ def test_every_screen_says_what_it_answers_in_eighty_columns(screen: str) -> Non
 
 async def test_the_help_begins_with_the_screen_and_the_users_own_keys() -> None:
     async with console(small(), size=(80, 40), keymap={"chart": "f5"}) as shown:
-        await shown.press("3", "question_mark")
+        await shown.press("3", "question_mark", "tab")
         assert "Topics with their health, throughput, size and consumer groups." in shown.lines[2]
         assert "f5" in shown.line_with("chart the topic's throughput")
         assert "by name" in shown.text
 
 
-async def test_the_keys_of_this_screen_come_before_the_legend_and_the_other_screens() -> None:
+async def test_the_legend_and_the_keys_of_this_screen_come_before_the_other_screens() -> None:
     async with console(small(), size=(80, 60)) as shown:
-        await shown.press("3", "question_mark")
-        parts = ("add partitions", "search all commands and topics", "Legend", "Screens")
+        await shown.press("3", "question_mark", "tab")
+        parts = ("Legend", "add partitions", "search all commands and topics", "Screens")
         assert sorted(parts, key=shown.text.index) == list(parts)
-        assert "connector" not in shown.text.partition("Legend")[0]
+        assert "connector" not in shown.text.partition("Screens")[0]
         await shown.press("ctrl+p")
         await shown.until(lambda: isinstance(shown.app.screen, CommandPalette))
         assert len(shown.app.screen_stack) == 2

@@ -71,7 +71,7 @@ async def test_records_without_a_schema_have_no_such_key(tails: Tails, server: L
 async def test_a_topic_leads_to_its_schema_in_eighty_columns(server: LivingRegistry) -> None:
     async with console(small(), schema_registry=server.url) as ui:
         await ui.press("3", "/", *"orders", "enter")
-        await ui.until(lambda: "e edit  n new  ^d delete  v schema  ? help" in ui.keys)
+        await ui.until(lambda: "n new  ^d delete  v schema" in ui.keys)
         await ui.press("enter")
         await ui.until(lambda: "t tail  v schema" in ui.keys)
         await ui.press("v")

@@ -27,7 +27,7 @@ async def test_one_that_followed_shows_the_newest_again_when_it_is_looked_at(tai
         first, view = tails.last.spec, screen_of(ui)
         await ui.press("1")
         view._stop_if_hidden()
-        await ui.press("8", "8")
+        await ui.press("8")
         await ui.until(lambda: tails.count == 2)
         assert tails.last.spec == first
         assert "Stopped after" not in ui.text
@@ -46,7 +46,7 @@ async def test_one_that_was_paused_keeps_its_place_and_goes_on_when_asked(tails:
         assert not tails.last.is_stopped
         view._stop_if_hidden()
         assert tails.last.is_stopped
-        await ui.press("8", "8")
+        await ui.press("8")
         assert "Stopped after one minute in the background" in ui.text
         await ui.press("f")
         await ui.until(lambda: tails.count == 2)
@@ -59,7 +59,7 @@ async def stopped_out_of_sight(ui: Console) -> TailView:
     view = screen_of(ui)
     await ui.press("f", "1")
     view._stop_if_hidden()
-    await ui.press("8", "8")
+    await ui.press("8")
     return view
 
 

@@ -54,7 +54,7 @@ async def test_a_key_of_a_topic_at_eighty_by_twenty_four(tails: Tails) -> None:
             "  14:00:00.000  4  182,713  c42     <empty>",
         ]
         assert ui.lines[-2] == ("38 of 1.2M records: last 10,000 per partition, then live  12 to read")
-        assert ui.keys.startswith("/ search  b from  f follow  enter open  8 choose topic  P resend  ? help")
+        assert ui.keys.startswith("/ search  b from  f follow  enter open  _ pin  8 topics")
 
 
 async def test_title_and_lines_answer_f_in_the_same_frame(tails: Tails) -> None:
@@ -83,7 +83,7 @@ async def test_t_begins_afresh_after_a_search(tails: Tails) -> None:
         assert (tails.last.spec.filter.text, tails.last.spec.start) == ("", LastRecords(INITIAL_OFFSETS_BACK))
         screen_of(ui).set_filter("key=c7")
         assert tails.last.asked == ["key=c7", LastRecords(KEY_SEARCH_OFFSETS_BACK)]
-        await ui.press("1", "8", "8")
+        await ui.press("1", "8")
         assert (tails.count, screen_of(ui).filter_text) == (2, "key=c7")
         await screen.go(Location(ScreenName.TAIL, "orders"))
         await ui.until(lambda: tails.count == 3)
@@ -175,7 +175,7 @@ async def test_a_filter_is_tried_while_typed_and_used_when_kept(tails: Tails) ->
         await ui.type("id")
         assert tails.last.asked == []
         await ui.press("enter")
-        assert tails.last.asked == ["id"]
+        assert tails.last.asked == ["id", LastRecords(KEY_SEARCH_OFFSETS_BACK)]
         assert tails.count == 1
         # The cursor stays on its record, which has another number in the new list.
         await give(ui, tails.last, numbered(2, 40))
@@ -183,7 +183,7 @@ async def test_a_filter_is_tried_while_typed_and_used_when_kept(tails: Tails) ->
         assert here is not None
         assert here.offset == 2
         await ui.press("escape")
-        assert tails.last.asked == ["id", ""]
+        assert tails.last.asked[2:] == [""]
 
 
 async def test_keys_and_words_that_steer_the_reading(tails: Tails) -> None:

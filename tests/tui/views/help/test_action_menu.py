@@ -1,0 +1,83 @@
+from __future__ import annotations
+
+import pytest
+from textual.command import CommandPalette
+
+from ktui.tui.actions.screens import NUMBERED
+from ktui.tui.views.help._menu import ActionMenu
+from tests.tui.builders import kraft, small, topic
+from tests.tui.harness import console
+
+
+async def test_all_actions_of_every_numbered_screen_fit_on_one_page():
+    async with console(small()) as ui:
+        for screen in NUMBERED:
+            await ui.press(screen.key, "question_mark")
+            menu = ui.app.screen
+            assert isinstance(menu, ActionMenu)
+            assert [action.label for action in menu._own if action.label not in ui.text] == []
+            await ui.press("escape")
+
+
+async def test_the_page_names_the_users_own_keys():
+    async with console(small(), keymap={"chart": "f5"}) as ui:
+        await ui.press("3", "question_mark")
+        words = " ".join(ui.text.split())
+        assert [pair for pair in ("f5 chart", "n new", "^d delete", "d configs") if pair not in words] == []
+
+
+@pytest.mark.parametrize("query", ["chart", "c", "throughput chart", "/CHART"])
+async def test_enter_runs_the_best_match_on_the_selected_row(query):
+    async with console(small()) as ui:
+        await ui.press("3", "g")
+        selected = ui.app.pages.view.current_topic()
+        await ui.press("question_mark", *query, "enter")
+        await ui.until(lambda: ui.app.page_stack.here.screen == "chart")
+        assert ui.app.page_stack.here.subject == selected
+
+
+async def test_the_arrow_keys_select_an_action():
+    async with console(small()) as ui:
+        await ui.press("3", "question_mark", "down", "enter")
+        await ui.until(lambda: ui.app.filter_bar.is_open)
+
+
+async def test_a_search_without_matches_runs_nothing_and_esc_clears_it():
+    async with console(small()) as ui:
+        await ui.press("3", "question_mark", *"zzq", "enter")
+        assert "No action here matches" in ui.text
+        await ui.press("escape")
+        assert "tail" in ui.text
+        assert isinstance(ui.app.screen, ActionMenu)
+
+
+@pytest.mark.parametrize("key", ["q", "question_mark", "f1", "escape"])
+async def test_the_released_keys_close_the_page(key):
+    async with console(small()) as ui:
+        await ui.press("3", "question_mark", key)
+        assert ui.lines[2].startswith("Topics")
+        assert len(ui.app.screen_stack) == 1
+
+
+async def test_a_read_only_console_lists_no_change():
+    async with console(small(), is_read_only=True) as ui:
+        await ui.press("3", "question_mark")
+        assert not [action for action in ui.app.screen._all if action.command.changes_cluster]
+
+
+async def test_a_change_is_refused_if_the_selection_moved_behind_the_page():
+    async with console(kraft([topic("a"), topic("b")])) as ui:
+        await ui.press("3", "g", "question_mark")
+        await ui.give(kraft([topic("b")]))
+        await ui.press(*"delete", "enter")
+        await ui.until(lambda: "selection has changed" in ui.text)
+        assert not ui.app.has_dialog
+
+
+async def test_the_legend_and_the_palette_are_one_key_further():
+    async with console(small()) as ui:
+        await ui.press("3", "question_mark", "tab")
+        assert "Legend" in ui.text
+        await ui.press("escape", "question_mark", "ctrl+p")
+        await ui.until(lambda: isinstance(ui.app.screen, CommandPalette))
+        assert len(ui.app.screen_stack) == 2

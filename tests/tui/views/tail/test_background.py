@@ -1,0 +1,97 @@
+"""A tail while another screen is shown."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.records.tail_snapshot import StopReason, TailState
+from ktui.adapters.records.tail_start import LastRecords
+from tests.tui.scripted_tail import record
+from tests.tui.views.tailing import give, screen_of, tail_of
+
+
+def numbered(end):
+    return [record(n, value=b"no %d;" % n) for n in range(end)]
+
+
+async def test_a_tail_runs_behind_other_screens_and_8_returns_to_it(tails):
+    async with tail_of(tails, "tail orders c42") as ui:
+        view = screen_of(ui)
+        assert "tailing" not in ui.header
+        await ui.press("5")
+        assert "tailing" in ui.header
+        assert view._stop_timer is None
+        tails.last.give(numbered(2))
+        await ui.press("8")
+        assert "key = c42" in ui.lines[2]
+        assert "no 1;" in ui.text
+        assert (tails.count, tails.last.is_stopped) == (1, False)
+        await ui.press("8")
+        assert ui.app.page_stack.here.subject is None
+
+
+async def test_a_tail_that_the_user_went_back_from_is_due_to_stop(tails):
+    async with tail_of(tails) as ui:
+        view = screen_of(ui)
+        await ui.press("escape")
+        assert view._stop_timer is not None
+        assert "tailing" not in ui.header
+
+
+async def test_a_pinned_tail_shows_its_newest_records_below_any_screen(tails):
+    async with tail_of(tails) as ui:
+        view = screen_of(ui)
+        await give(ui, tails.last, numbered(1))
+        await ui.press("underscore", "escape", "2")
+        assert view._stop_timer is None
+        tails.last.give(numbered(20))
+        ui.app.clear_notifications()
+        await ui.pass_time(1)
+        assert ui.lines[2].startswith("Brokers")
+        assert "orders" in ui.lines[-6]
+        assert [line.rpartition("no ")[2] for line in ui.lines[-5:-1]] == ["16;", "17;", "18;", "19;"]
+        await ui.press("underscore")
+        assert "no 19;" not in ui.text
+        assert not tails.last.is_stopped
+
+
+async def test_a_pause_holds_the_pinned_tail(tails):
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, numbered(1))
+        await ui.press("underscore", "2", "p")
+        tails.last.give(numbered(2))
+        ui.app.clear_notifications()
+        await ui.pass_time(1)
+        assert ("no 0;" in ui.text, "no 1;" in ui.text) == (True, False)
+
+
+async def test_a_pinned_tail_says_why_it_ended(tails):
+    async with tail_of(tails) as ui:
+        await ui.press("underscore", "2")
+        tails.last.give(
+            numbered(1), state=TailState.ENDED, stopped=StopReason.DELETED, sentence="It was deleted."
+        )
+        ui.app.clear_notifications()
+        await ui.pass_time(5)
+        assert "It was deleted." in ui.text
+        assert "tailing" not in ui.header
+
+
+async def test_ctrl_x_stops_the_tail_from_another_screen_and_it_stays_stopped(tails):
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, numbered(3))
+        await ui.press("underscore", "3", "ctrl+x")
+        assert tails.last.is_stopped
+        assert "tailing" not in ui.header
+        await ui.press("8")
+        assert "no 2;" in ui.text
+        assert tails.count == 1
+
+
+@pytest.mark.parametrize("text", ["key=c42", "c42", ".amount > 5"])
+async def test_every_filter_searches_to_the_same_depth(tails, text):
+    async with tail_of(tails) as ui:
+        await ui.press("slash")
+        await ui.type(text)
+        await ui.press("enter")
+        assert screen_of(ui)._run.spec.start == LastRecords(10_000)

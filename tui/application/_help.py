@@ -1,0 +1,38 @@
+"""Opens the help page, and runs the action that the user chooses there."""
+
+from __future__ import annotations
+
+from inspect import isawaitable
+from typing import Any
+
+from textual.app import App
+
+from ktui.tui.application.bindings import palette_entry
+from ktui.tui.application.dispatch import CommandDispatcher
+from ktui.tui.views.help._actions import other_actions, screen_actions
+from ktui.tui.views.help._menu import ActionMenu
+from ktui.tui.views.help.view import HelpScreen, help_lines
+from ktui.tui.views.view import View
+
+
+def open_help(app: App[Any], dispatch: CommandDispatcher, view: View, screen: str) -> None:
+    """Show the actions of a view, with its legend and the full reference one key further."""
+    state, offered, keymap = view.state, dispatch.offered(), dispatch.keymap
+    actions = screen_actions(view.ABOUT, view.priority_keys(), offered, keymap)
+    others = other_actions(actions, offered, keymap)
+    # These are made now, so that a change is refused if the selection moves while the page covers it.
+    callbacks = {
+        each.command.name: palette_entry(dispatch, each.command).callback for each in (*actions, *others)
+    }
+
+    def reference() -> HelpScreen:
+        is_replay = state.player is not None
+        return HelpScreen(
+            help_lines(offered, keymap, state.newest_rates, is_replay=is_replay, page=view.ABOUT), screen
+        )
+
+    async def run(name: str | None) -> None:
+        if name is not None and isawaitable(result := callbacks[name]()):
+            await result
+
+    app.push_screen(ActionMenu(screen, view.ABOUT.answers, actions, others, reference), run)
