@@ -5,17 +5,20 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Mapping
 from functools import partial
+from http import HTTPStatus
 from typing import Final
 
 from ktui.adapters._topic_users.model import DEAD_LETTERS, Check, Gap, Role, TopicUser, UserKind
 from ktui.adapters._topic_users.sources import UserSources
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.connectors.clusters import create_workers, list_all_connectors
 from ktui.adapters.connectors.model import SINK, Connector
 from ktui.adapters.connectors.worker import ConnectWorker
 
 _CONCURRENT_REQUESTS: Final = 8
 _BY_CONFIG: Final = "the connector's config"
+_NO_TOPIC_TRACKING: Final = (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND)
+"""The responses of a worker with topic.tracking.enable=false, and of one that is too old to track topics."""
 
 
 class ConnectorScan:
@@ -61,10 +64,9 @@ class ConnectorScan:
                     f"topics of {connector.key}", read
                 )
         except AdapterError as error:
-            # Old workers, and those with topic.tracking.enable=false, never report active topics.
-            self.gaps.append(
-                Gap(Check.CONNECTORS, f"cannot read the topics of {connector.key}: {error}", True)
-            )
+            is_permanent = isinstance(error, RequestError) and error.code in _NO_TOPIC_TRACKING
+            reason = f"cannot read the topics of {connector.key}: {error}"
+            self.gaps.append(Gap(Check.CONNECTORS, reason, is_permanent))
 
 
 def _is_routed(connector: Connector) -> bool:

@@ -90,9 +90,10 @@ def _classic_owner(topic: str, scan: GroupScan) -> TopicUser | None:
     if name is None or guess is None or name in scan.topologies:
         return None
     user = replace(guess, name=name, is_running=_is_running(scan.listings[name]))
-    if _has_streams_assignor(scan.reports.get(name) or scan.others.get(name)):
+    report = scan.reports.get(name) or scan.others.get(name)
+    if _has_streams_assignor(report):
         return replace(user, evidence=f"{_BY_ASSIGNOR} and {guess.evidence}", is_guess=False)
-    return user
+    return user if _has_unknown_assignor(report) else None
 
 
 def _consumer(scan: GroupScan, name: str, use: GroupUse, topic_names: Collection[str]) -> TopicUser:
@@ -106,14 +107,19 @@ def _consumer(scan: GroupScan, name: str, use: GroupUse, topic_names: Collection
         return replace(user, kind=UserKind.STREAMS)
     if _has_streams_assignor(report):
         return replace(user, kind=UserKind.STREAMS, evidence=_BY_ASSIGNOR)
-    is_anonymous = report.seen is None or not report.seen.assignor
-    if is_anonymous and internal_topics_of(name, (*topics_of(report), *topic_names), scan.listings):
+    if _has_unknown_assignor(report) and internal_topics_of(
+        name, (*topics_of(report), *topic_names), scan.listings
+    ):
         return replace(user, kind=UserKind.STREAMS, evidence=_BY_INTERNAL_TOPICS, is_guess=True)
     return user
 
 
 def _has_streams_assignor(report: GroupReport | None) -> bool:
     return report is not None and report.seen is not None and report.seen.assignor == _STREAMS_ASSIGNOR
+
+
+def _has_unknown_assignor(report: GroupReport | None) -> bool:
+    return report is None or report.seen is None or not report.seen.assignor
 
 
 def _is_running(group: GroupListing) -> bool | None:

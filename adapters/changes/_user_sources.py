@@ -1,4 +1,4 @@
-"""Shares the reads about topics' users among all parts of one plan, which may cover many topics or groups."""
+"""Shares the reads about topics' users among all parts of one plan, and among plans that are made together."""
 
 from __future__ import annotations
 
@@ -13,12 +13,23 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.polling.scope import Scope
 
 _PLANNING: ContextVar[tuple[PlanContext, Scope, list[UserSources]]] = ContextVar("_PLANNING")
+_SHARED: ContextVar[list[UserSources]] = ContextVar("_SHARED")
+
+
+@contextmanager
+def planned_together() -> Iterator[None]:
+    """Make all plans in the block share their sources. They must be for one cluster."""
+    token = _SHARED.set([])
+    try:
+        yield
+    finally:
+        _SHARED.reset(token)
 
 
 @contextmanager
 def shared_user_sources(context: PlanContext, scope: Scope) -> Iterator[None]:
     """Make `user_sources` return one object within the block. `scope` is what the operation's command reads."""
-    token = _PLANNING.set((context, scope, []))
+    token = _PLANNING.set((context, scope, _SHARED.get([])))
     try:
         yield
     finally:

@@ -10,6 +10,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from ktui.adapters.changes._user_sources import planned_together
 from ktui.adapters.changes.change import YES, Change, ChangeSubject, Confirmation, ConfirmKind
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operation import ReportProgress
@@ -69,11 +70,12 @@ class ChangeBatch(Change):
         self.check()
         plans: list[ChangePlan] = []
         skipped: list[str] = []
-        for change in self.changes:
-            try:
-                plans.append(await executor.plan(change))
-            except NothingToDoError as error:
-                skipped.append(str(error))
+        with planned_together():
+            for change in self.changes:
+                try:
+                    plans.append(await executor.plan(change))
+                except NothingToDoError as error:
+                    skipped.append(str(error))
         if not plans:
             raise NothingToDoError(" ".join(skipped))
         return BatchPlan(tuple(plans), tuple(skipped))

@@ -108,6 +108,7 @@ class LittleGroups:
                     "group_id": str(name),
                     "group_state": "Stable" if self.members.get(str(name)) else "Empty",
                     "protocol_type": "consumer",
+                    "protocol_data": "range" if self.members.get(str(name)) else "",
                     "members": self.members.get(str(name), []),
                 }
                 for name in request.groups

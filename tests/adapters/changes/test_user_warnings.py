@@ -5,22 +5,30 @@ from __future__ import annotations
 import struct
 import time
 from collections import defaultdict
+from collections.abc import Iterator
 from typing import Final
+from unittest.mock import AsyncMock
 
 import pytest
 
+from ktui.adapters.changes.batch import ChangeBatch
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
+from ktui.adapters.schemas.subjects import SubjectRegistry
+from ktui.tui.cli.topics.changing import _plan_deletions
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import with_groups
+from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.records import record
 
 SYNCS: Final = "mm2-offset-syncs.b.internal"
@@ -42,6 +50,7 @@ class Cluster:
         self.groups = with_groups(admin)
         self.logs: defaultdict[str, list[Record]] = defaultdict(list)
         self.read_error: AdapterError | None = None
+        self.target = ConnectionConfig()
 
     def append(self, topic: str, key: bytes, value: bytes) -> None:
         self.admin.put(topic, ((1,),))
@@ -55,7 +64,7 @@ class Cluster:
         self.append(CHECKPOINTS, key, struct.pack(">hqq", 0, offset, offset) + string(""))
 
     async def warnings(self, change: Change) -> str:
-        return " ".join((await self._operator_of().plan(change)).warnings)
+        return " ".join((await self._operator_of(self.target).plan(change)).warnings)
 
 
 @pytest.fixture
@@ -151,3 +160,60 @@ async def test_a_failed_check_is_listed_and_does_not_block(cluster: Cluster, cha
     cluster.checkpoint("billing", 0, 3)
     cluster.read_error = NoResponseError("timed out")
     assert f"MirrorMaker (cannot read {CHECKPOINTS}: timed out)" in await cluster.warnings(change)
+
+
+@pytest.mark.parametrize("is_console", [True, False])
+async def test_the_plans_for_several_topics_share_one_download(
+    cluster: Cluster, operator_of: Make, monkeypatch: pytest.MonkeyPatch, is_console: bool
+) -> None:
+    cluster.admin.put("others", ((1,),))
+    monkeypatch.setattr(
+        type(cluster.admin.client), "topic_names", download := AsyncMock(return_value=["orders", "others"])
+    )
+    executor, changes = operator_of(), (DeleteTopic("orders"), DeleteTopic("others"))
+    for attempt in (1, 2):
+        await (
+            ChangeBatch(changes).plan(executor)
+            if is_console
+            else _plan_deletions(executor, changes, if_exists=False)
+        )
+        assert download.await_count == attempt
+
+
+async def test_a_running_consumer_is_not_taken_for_the_application(cluster: Cluster) -> None:
+    cluster.admin.put(CHANGELOG, ((1,),))
+    cluster.groups.members["billing"] = [{"member_id": "one"}]
+    warnings = await cluster.warnings(DeleteTopic(CHANGELOG))
+    assert "changelog of a Kafka Streams application (a guess" in warnings
+    assert "running" not in warnings
+
+
+@pytest.fixture
+def worker(cluster: Cluster) -> Iterator[StubWorker]:
+    with StubWorker() as stub:
+        cluster.target = ConnectionConfig(connect=(WebAddress(stub.url),))
+        yield stub
+
+
+async def test_a_deletion_names_the_connectors(cluster: Cluster, worker: StubWorker) -> None:
+    worker.put("archive", "RUNNING")
+    worker.put("unrelated", "RUNNING", topics="others")
+    worker.put("router", "RUNNING", kind="source", topics="raw", transforms="route")
+    warnings = await cluster.warnings(DeleteTopic("orders"))
+    assert "written by connector router. This topic is read by connector archive." in warnings
+
+
+@pytest.mark.parametrize(("status", "is_listed"), [(500, True), (409, True), (403, False), (404, False)])
+async def test_active_topics_that_failed_this_time_are_listed(
+    cluster: Cluster, worker: StubWorker, monkeypatch: pytest.MonkeyPatch, status: int, is_listed: bool
+) -> None:
+    monkeypatch.setattr("ktui.adapters.connectors.worker._REBALANCE_TIMEOUT_S", 0)
+    worker.put("router", "RUNNING", kind="source", topics="raw", transforms="route")
+    worker.refuses["GET /connectors/router/topics"] = (status, {"message": "no"})
+    assert ("Could not check connectors" in await cluster.warnings(DeleteTopic("orders"))) is is_listed
+
+
+async def test_a_deletion_names_the_subjects(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(SubjectRegistry, "names", lambda _: ("orders-value", "orders-eu-value"))
+    cluster.target = ConnectionConfig(schema_registry="http://127.0.0.1:1")
+    assert "will keep subject orders-value," in await cluster.warnings(DeleteTopic("orders"))

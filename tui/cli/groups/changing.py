@@ -7,6 +7,7 @@ from typing import Any
 
 import click
 
+from ktui.adapters.changes._user_sources import planned_together
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.groups.coordinators import (
     may_have_hidden_offsets,
@@ -81,7 +82,8 @@ async def reset_groups(
     async with open_cluster(target, for_change=True, scope=CHANGE) as cluster:
         await cluster.wait_until_reachable()
         executor = cluster.operator
-        plans = [await executor.plan(change) for change in changes] if exports or executes else []
+        with planned_together():
+            plans = [await executor.plan(change) for change in changes] if exports or executes else []
         if exports:
             _print_planned_offsets(plans, with_notes=not executes)
             if not executes:
@@ -94,10 +96,11 @@ async def reset_groups(
                 executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
             )
         codes = []
-        for change in changes:
-            if len(changes) > 1:
-                print_lines((f"{safe(change.group)}:",))
-            codes.append(await show_plan(executor, change, then="add --execute to reset the offsets."))
+        with planned_together():
+            for change in changes:
+                if len(changes) > 1:
+                    print_lines((f"{safe(change.group)}:",))
+                codes.append(await show_plan(executor, change, then="add --execute to reset the offsets."))
         return max(codes)
 
 

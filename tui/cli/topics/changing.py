@@ -10,6 +10,7 @@ from typing import Any
 
 import click
 
+from ktui.adapters.changes._user_sources import planned_together
 from ktui.adapters.changes.executor import ChangeExecutor
 from ktui.adapters.changes.operations.delete_topic import LATE_WRITE_WARNING
 from ktui.adapters.changes.operations.delete_topics import write_warnings
@@ -101,13 +102,14 @@ async def _plan_deletions(
 ) -> list[ChangePlan]:
     """Plan the deletion of each topic. Raises TopicMissingError for a missing topic, unless `if_exists` is set."""
     plans = []
-    for change in changes:
-        try:
-            plans.append(await executor.plan(change))
-        except TopicMissingError as error:
-            if not if_exists:
-                raise
-            print_error(str(error))
+    with planned_together():
+        for change in changes:
+            try:
+                plans.append(await executor.plan(change))
+            except TopicMissingError as error:
+                if not if_exists:
+                    raise
+                print_error(str(error))
     return plans
 
 
