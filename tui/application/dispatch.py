@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
 from typing import Protocol
 
 from textual.theme import BUILTIN_THEMES
 
+from ktui.adapters.common._running_work import running_work
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, EXPORT_FORMATS, Command
@@ -372,6 +374,9 @@ class CommandDispatcher:
 
     async def _open_recording(self, time_text: str = "") -> None:
         """Load the cluster's recording at the given time, and exit so that the replay starts."""
+        # Changes run on the feed's thread, and continue during a replay. Exports end with this application.
+        if any(work.thread is threading.current_thread() for work in running_work()):
+            raise CommandError("Cannot open the recording while an export is running. Wait for it to finish.")
         await request_replay(self._host.state, time_text)
         self._host.leave_for_another()
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import ClassVar
@@ -117,6 +118,7 @@ class TailView(View):
         self._suspended: dict[Location, tuple[TailSpec, FilterStack, bool]] = {}
         """The tails that gave way to the records of a count's row, and that going back restores."""
         self._export_worker: Worker[None] | None = None
+        self._is_export_cancelled = False
         self._start_location = Location("")
         """The location that the tail was started from.
 
@@ -400,6 +402,7 @@ class TailView(View):
             case "latest-per-key" if self._run is not None:
                 self._toggle_latest_per_key(self._run.spec)
             case "stop-reading" if self._is_exporting:
+                self._is_export_cancelled = True
                 self.workers.cancel_group(self, "export")
             case "stop-reading" if self._run is not None:
                 self._run.stop()
@@ -632,4 +635,10 @@ class TailView(View):
         if reminder := _last_export().reminder():
             self.notify(safe(reminder), severity="warning", markup=False)
         self.post_message(Say(f"Exporting all matches. Press {self.state.key('stop-reading')} to cancel."))
-        self.post_message(Say(await export_matches(self.state, spec, snapshot, as_csv=as_csv)))
+        self._is_export_cancelled = False
+        try:
+            self.post_message(Say(await export_matches(self.state, spec, snapshot, as_csv=as_csv)))
+        except asyncio.CancelledError:
+            if self._is_export_cancelled:  # The user needs no reminder of that.
+                _last_export().forget()
+            raise

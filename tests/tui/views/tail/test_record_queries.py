@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import asyncio
 import csv
 from pathlib import Path
 
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.tui.actions.command import CommandError
 from ktui.tui.application.command_line import parse
+from ktui.tui.exports.new_files import _last_export
+from ktui.tui.views.tail import export_matches
 from tests.support.queries import serve_records
 from tests.tui.harness import Console
 from tests.tui.scripted_tail import Tails, record
@@ -74,3 +78,40 @@ async def test_an_export_includes_dropped_records(tails: Tails) -> None:
         await ui.until(lambda: not screen_of(ui)._is_exporting)
     rows = csv.DictReader(exported_files("csv")[0].read_text().splitlines())
     assert [row["value"].encode() for row in rows] == [each.value for each in RECORDS]
+
+
+@pytest.fixture
+def _stalled_export(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(export_matches, "_write_matches", lambda *_: asyncio.Event().wait())
+
+
+async def start_export(ui: Console, tails: Tails) -> None:
+    await give(ui, tails.last, RECORDS)
+    await run(ui, "export csv")
+    await ui.until(lambda: bool(exported_files("csv")))
+
+
+@pytest.mark.usefixtures("_stalled_export")
+@pytest.mark.parametrize("is_cancelled", [True, False])
+async def test_only_an_export_that_the_user_did_not_cancel_leaves_a_reminder(
+    tails: Tails, is_cancelled: bool
+) -> None:
+    async with tail_of(tails) as ui:
+        await start_export(ui, tails)
+        if is_cancelled:
+            await run(ui, "stop-search")
+        else:
+            screen_of(ui).workers.cancel_group(screen_of(ui), "export")
+        await ui.until(lambda: not screen_of(ui)._is_exporting)
+    assert not exported_files("csv")
+    assert (_last_export().reminder() is None) is is_cancelled
+
+
+@pytest.mark.usefixtures("_stalled_export")
+async def test_a_replay_does_not_end_an_export(tails: Tails, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ktui.tui.application.dispatch.request_replay", lambda *_: asyncio.sleep(0))
+    async with tail_of(tails) as ui:
+        await start_export(ui, tails)
+        with pytest.raises(CommandError, match="export is running"):
+            await run(ui, "seek 2023-11-14T22:14:05Z")
+        assert not ui.app.wants_another_cluster
