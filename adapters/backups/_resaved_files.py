@@ -4,22 +4,23 @@ from __future__ import annotations
 
 import codecs
 import shlex
+from itertools import chain, count
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.backups.file_format import TRAILER_END, TRAILER_START
 
 _REPAIRS: Final = (
-    (0, b"\x1f\x8b", "was compressed with gzip twice", "gzip -dc < {} > repaired.jsonl.gz"),
-    (0, b"\x28\xb5\x2f\xfd", "is compressed with zstd", "zstd -dc < {} > repaired.jsonl"),
-    (0, b"\xfd7zXZ\0", "is compressed with xz", "xz -dc < {} > repaired.jsonl"),
-    (0, b"BZh", "is compressed with bzip2", "bzip2 -dc < {} > repaired.jsonl"),
-    (0, b"\x04\x22\x4d\x18", "is compressed with lz4", "lz4 -dc < {} > repaired.jsonl"),
-    (0, b"PK\x03\x04", "is a zip archive", "unzip {}"),
-    (257, b"ustar", "is a tar archive", "tar -xf {}"),
-    (0, codecs.BOM_UTF16_LE, "is encoded as UTF-16", "gzip -dcf < {} | iconv -f UTF-16 -t UTF-8 > repaired.jsonl"),
-    (0, codecs.BOM_UTF16_BE, "is encoded as UTF-16", "gzip -dcf < {} | iconv -f UTF-16 -t UTF-8 > repaired.jsonl"),
-    (0, b"{\n", "is indented JSON", "gzip -dcf < {} | jq -c . > repaired.jsonl"),
+    (0, b"\x1f\x8b", "was compressed with gzip twice", "gzip -dc < {file} > {result}.jsonl.gz"),
+    (0, b"\x28\xb5\x2f\xfd", "is compressed with zstd", "zstd -dc < {file} > {result}.jsonl"),
+    (0, b"\xfd7zXZ\0", "is compressed with xz", "xz -dc < {file} > {result}.jsonl"),
+    (0, b"BZh", "is compressed with bzip2", "bzip2 -dc < {file} > {result}.jsonl"),
+    (0, b"\x04\x22\x4d\x18", "is compressed with lz4", "lz4 -dc < {file} > {result}.jsonl"),
+    (0, b"PK\x03\x04", "is a zip archive", "unzip {file}"),
+    (257, b"ustar", "is a tar archive", "tar -xf {file}"),
+    (0, codecs.BOM_UTF16_LE, "is encoded as UTF-16", "gzip -dcf < {file} | iconv -f UTF-16 -t UTF-8 > {result}.jsonl"),
+    (0, codecs.BOM_UTF16_BE, "is encoded as UTF-16", "gzip -dcf < {file} | iconv -f UTF-16 -t UTF-8 > {result}.jsonl"),
+    (0, b"{\n", "is indented JSON", "gzip -dcf < {file} | jq -c . > {result}.jsonl"),
 )  # fmt: skip
 """The position and bytes that identify a kind of file, its description, and the command that converts it."""
 
@@ -43,8 +44,14 @@ def repair_advice(path: Path, first_line: bytes) -> str | None:
     """Return an error message with the command that converts a recognized kind of file, or None."""
     for position, magic, kind, command in _REPAIRS:
         if first_line.startswith(magic, position):
-            repair = command.format(shlex.quote(str(path)))
+            repair = command.format(file=shlex.quote(str(path)), result=_unused_stem())
             return (
                 f"Cannot read {path} as a backup, because it {kind}. Run `{repair}`, and restore the result."
             )
     return None
+
+
+def _unused_stem() -> str:
+    """Return a name for the result. A file that needs two repairs would otherwise be overwritten by the second."""
+    stems = chain(("repaired",), (f"repaired-{number}" for number in count(2)))
+    return next(stem for stem in stems if not any(Path().glob(f"{stem}.jsonl*")))

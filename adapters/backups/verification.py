@@ -28,6 +28,7 @@ from ktui.adapters.backups.file_reader import Block, DamagedBackupError, FileSta
 from ktui.adapters.backups.retention import retention_limit
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_ids import ID_HEADERS, has_schema_prefix
+from ktui.adapters.records.decoding.formats import read_scalar
 from ktui.frozen import frozen
 
 Progress: TypeAlias = Callable[[int, int], None]
@@ -176,7 +177,7 @@ class _Verifier:
                 stats.largest_bytes = size
             if record.key is None:
                 stats.null_keys += 1
-            if has_schema_prefix(value) or has_schema_prefix(key):
+            if not stats.has_schema_ids and (_has_schema_id(value) or _has_schema_id(key)):
                 stats.has_schema_ids = True
 
     def _measure_timestamps(self, records: Sequence[StoredRecord]) -> None:
@@ -189,6 +190,11 @@ class _Verifier:
         if stats.oldest_unexpired_ms is not None:
             unexpired.append(stats.oldest_unexpired_ms)
         stats.oldest_unexpired_ms = min(unexpired, default=None)
+
+
+def _has_schema_id(data: bytes) -> bool:
+    """Return whether the data seems to start with a schema ID. A Long or a UUID can start with the same bytes."""
+    return has_schema_prefix(data) and read_scalar(data) is None
 
 
 def _parse_header(path: Path, line: bytes) -> Header:

@@ -70,3 +70,15 @@ def test_the_named_repair_works(tmp_path: Path, program: str, convert: Callable[
     (command,) = re.findall("`(.*)`", str(raised.value))
     subprocess.run(["sh", "-c", command], cwd=tmp_path, check=True)
     assert asyncio.run(verify_backup(next(tmp_path.glob("repaired*")))).record_count == 4
+
+
+def test_a_second_repair_does_not_overwrite_its_input(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    (path := tmp_path / "repaired.jsonl.gz").write_bytes(data := gzip.compress(gzip.compress(TEXT)))
+    with pytest.raises(ConfigError) as raised:
+        asyncio.run(verify_backup(path))
+    (command,) = re.findall("`(.*)`", str(raised.value))
+    subprocess.run(["sh", "-c", command], cwd=tmp_path, check=True)
+    assert path.read_bytes() == data

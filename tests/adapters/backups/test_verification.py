@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import gzip
 import random
 import tracemalloc
@@ -111,3 +112,19 @@ async def test_records_that_changed_after_verification_are_not_returned(tmp_path
     write_backup(backup.path, [stored(0, value="w")])
     with pytest.raises(DamagedBackupError, match="changed"):
         next(backup.read_records())
+
+
+@pytest.mark.parametrize(
+    ("value", "has_schema_id"),
+    [
+        ((1_700_000_000_000).to_bytes(8), False),
+        (bytes.fromhex("0012e4567e894bd3a456426614174000"), False),
+        (b"\0" + (100_001).to_bytes(4) + b"\x0cAvro", True),
+    ],
+    ids=["epoch milliseconds", "UUID", "Avro"],
+)
+async def test_a_number_is_not_taken_for_a_schema_id(
+    tmp_path: Path, value: bytes, has_schema_id: bool
+) -> None:
+    path = write_backup(tmp_path / "file", [stored(0, value={"base64": base64.b64encode(value).decode()})])
+    assert (await verify_backup(path)).stats.has_schema_ids is has_schema_id
