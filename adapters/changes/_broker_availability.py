@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from functools import partial
 from typing import Final
 
@@ -24,18 +24,29 @@ def is_cordoned(directories: Sequence[LogDirUsage]) -> bool:
     return any(directory.is_cordoned for directory in directories) and not open_directories(directories)
 
 
-async def read_cordoned(context: PlanContext) -> set[int]:
-    """Return the active brokers that report being cordoned. This requires Describe on Cluster."""
+async def read_cordoned(context: PlanContext, sufficient: Collection[int]) -> set[int]:
+    """Return the active brokers that report being cordoned. This requires Describe on Cluster.
+
+    If the `sufficient` brokers are all open, no other is queried, so that a large cluster stays cheap.
+    """
     if context.identity.mode is not Mode.KRAFT:
         return set()
-    brokers, describe = list(context.identity.brokers), partial(describe_log_dirs, partitions={})
+    brokers = context.identity.brokers
+    states = await _read_cordons(context, [one for one in brokers if one in sufficient])
+    if any(state is not False for state in states.values()):
+        states |= await _read_cordons(context, [one for one in brokers if one not in sufficient])
+    return {broker for broker, state in states.items() if state}
+
+
+async def _read_cordons(context: PlanContext, brokers: Sequence[int]) -> dict[int, bool | None]:
+    """Return whether each broker is cordoned, or None for one that did not say."""
+    describe = partial(describe_log_dirs, partitions={})
     request = partial(context.admin.client.on_broker, ApiKey.DESCRIBE_LOG_DIRS, send=describe)
     with optional_reads_timeout(_CORDON_TIMEOUT_S):
         responses = await gather_all(best_effort(request(one), within_s=_CORDON_TIMEOUT_S) for one in brokers)
     return {
-        broker
+        broker: None if response is UNKNOWN else is_cordoned(response.directories)
         for broker, response in zip(brokers, responses, strict=True)
-        if response is not UNKNOWN and is_cordoned(response.directories)
     }
 
 

@@ -171,7 +171,9 @@ async def _plan_warnings(
     context: PlanContext, change: CreateTopic, defaults: TopicDefaults
 ) -> tuple[str, ...]:
     """Return the warnings for a new topic, given the current state of the brokers."""
-    cordoned, fenced = await gather_pair(read_cordoned(context), read_fenced(context))
+    factor = effective_replication_factor(change, defaults)
+    sufficient = replica_brokers(change.assignment or ()) or list(context.identity.brokers)[:factor]
+    cordoned, fenced = await gather_pair(read_cordoned(context, sufficient), read_fenced(context))
     is_strict = min_isr_strictness([context.identity.release])
     warnings = create_warnings(
         change, defaults, context.identity.brokers, is_strict=is_strict, fenced=fenced, cordoned=cordoned
