@@ -69,7 +69,7 @@ class BackupResult:
     file_bytes: int
     header: Header
     trailer: Trailer
-    file_end: FileEnd | None = field(default=None, repr=False, compare=False)
+    _file_end: FileEnd | None = field(default=None, repr=False, compare=False)
 
     @property
     def is_complete(self) -> bool:
@@ -162,7 +162,7 @@ async def back_up_topic(
             )
             path = _incomplete_path(options.path) if trailer.gaps else options.path
             file_bytes = await asyncio.to_thread(writer.finish, trailer, path)
-            return BackupResult(path, file_bytes, header, trailer, writer.file_end)
+            return BackupResult(path, file_bytes, header, trailer, writer._file_end)
     except OSError as error:
         raise ConfigError(f"Cannot write {options.path}: {error.strerror or error}.") from None
 
@@ -243,7 +243,7 @@ async def _check_same_topic(client: KafkaClient, reader: PartitionReader, downlo
     current = await client.describe_topic(topic.name)
     if current is not None and current.id != topic.id:
         raise AdapterError(f"{topic.name} was deleted and recreated during the backup.")
-    if current is not None and topic.id is None and await was_replaced(reader, download.first_records):
+    if current is not None and topic.id is None and await was_replaced(reader, download._first_records):
         raise AdapterError(f"{topic.name} was recreated or truncated during the backup. Back it up again.")
 
 

@@ -49,7 +49,7 @@ class Download:
         self._source_bytes = [0] * len(ranges)
         self._codec_bytes: Counter[int] = Counter({0: 0})
         self._gaps: list[Gap] = []
-        self.first_records: dict[int, RecordMark] = {}
+        self._first_records: dict[int, RecordMark] = {}
         """The first record that was copied from each partition."""
 
     async def run(self, limiter: BandwidthLimiter, stall_s: float, progress: Progress) -> None:
@@ -130,8 +130,8 @@ class Download:
             records = [record for record in chunk if start <= record.offset < end]
             for record in records if self._masks.rules else ():
                 reject_masked(self._masks, self._reader.topic.name, record.headers)
-            if records and partition not in self.first_records:
-                self.first_records[partition] = RecordMark.of(records[0])
+            if records and partition not in self._first_records:
+                self._first_records[partition] = RecordMark.of(records[0])
             self._writer.write(partition, records)
             self._counts[partition] += len(records)
         self._source_bytes[partition] += batch.end - batch.start

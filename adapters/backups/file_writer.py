@@ -50,7 +50,7 @@ class BackupWriter:
         self._checksum = hashlib.sha256()
         self._gzip = zlib.compressobj(zlib.Z_BEST_SPEED, wbits=_GZIP_BITS)
         self._reserved_bytes = reserved_bytes
-        self.file_end: FileEnd | None = None
+        self._file_end: FileEnd | None = None
         """The means to replace the trailer, once the file is finished."""
         descriptor, name = tempfile.mkstemp(".partial", f"{path.name[:_MAX_NAME_LENGTH]}.", path.parent)
         self._temporary = Path(name)
@@ -85,8 +85,8 @@ class BackupWriter:
         self._flush()
         # The compressor must hold back no records, so that replacing the trailer never rewrites any.
         self._file.write(self._gzip.flush(zlib.Z_SYNC_FLUSH))
-        self.file_end = FileEnd(self._file.tell(), self._gzip, self._checksum)
-        self._file.write(self.file_end.encode(trailer))
+        self._file_end = FileEnd(self._file.tell(), self._gzip, self._checksum)
+        self._file.write(self._file_end.encode(trailer))
         self._file.flush()
         os.fsync(self._file.fileno())
         size = self._file.tell()

@@ -124,7 +124,7 @@ class KafkaClient:
         """Return the live brokers, the cluster ID and the controller that Metadata names."""
         return (await self._request_metadata(self._any_link(Lane.READ), [])).header
 
-    async def topic_names(self) -> list[str]:
+    async def _topic_names(self) -> list[str]:
         """Download the metadata of all topics, and return their names."""
         raw = await self.on_any_broker(ApiKey.METADATA, partial(fetch_metadata, topics=None), is_large=True)
         return [topic.name for topic in (await run_steps(MetadataDecoder().decode_named(raw))).topics]

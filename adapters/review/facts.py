@@ -84,14 +84,14 @@ class TopicFacts:
     """The transaction that keeps each partition from being compacted."""
     groups: list[GroupPosition] = field(default_factory=list)
     traffic: Traffic | None = None
-    others: TopicUsers = field(default_factory=TopicUsers)
-    """The users that need no group: MirrorMaker and connectors."""
     retained_ms: int | None = None
     """The window that all partitions retain, if `retention.bytes` has deleted records of the last hour."""
     is_committing: dict[str, bool] = field(default_factory=dict)
     """Whether each group that looks abandoned has committed recently. A group is absent if that is unknown."""
     may_hide_records: bool = False
     """Whether a search that found nothing may have missed records after deleted or compacted ones."""
+    others: TopicUsers = field(default_factory=TopicUsers)
+    """The users that need no group: MirrorMaker and connectors."""
 
     @property
     def name(self) -> str:

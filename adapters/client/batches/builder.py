@@ -46,11 +46,6 @@ class BatchBuilder:
         self._records = bytearray()
         self._first_timestamp = self._max_timestamp = -1
 
-    @property
-    def codec(self) -> int:
-        """The ID of the batch's compression codec, which is 0 until it is compressed."""
-        return self._codec
-
     def append(
         self,
         key: bytes | None,

@@ -168,7 +168,7 @@ async def test_the_plans_for_several_topics_share_one_download(
 ) -> None:
     cluster.admin.put("others", ((1,),))
     monkeypatch.setattr(
-        type(cluster.admin.client), "topic_names", download := AsyncMock(return_value=["orders", "others"])
+        type(cluster.admin.client), "_topic_names", download := AsyncMock(return_value=["orders", "others"])
     )
     executor, changes = operator_of(), (DeleteTopic("orders"), DeleteTopic("others"))
     for attempt in (1, 2):
