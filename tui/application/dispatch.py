@@ -313,12 +313,16 @@ class CommandDispatcher:
 
     async def go(self, place: Location) -> None:
         """Navigate to a location and keep the current one in the history."""
-        if SCREENS[place.screen].choice and place.subject is not None:
-            self._last_locations[place.screen] = place
         self._host.page_stack.go(place)
-        await self._host.show_place(place)
+        await self._show(place)
         if SCREENS[place.screen].begins_anew:
             self._host.pages.view.run_command("begin")
+
+    async def _show(self, place: Location) -> None:
+        """Display a location, and note it as the one that its screen's key returns to."""
+        if SCREENS[place.screen].choice and place.subject is not None:
+            self._last_locations[place.screen] = place
+        await self._host.show_place(place)
 
     async def _back(self) -> None:
         """Clear the user's filter if there is one, or else return to the previous location."""
@@ -333,7 +337,7 @@ class CommandDispatcher:
 
     async def _go_back(self) -> None:
         self._host.pages.view._close()
-        await self._host.show_place(self._host.page_stack.back())
+        await self._show(self._host.page_stack.back())
 
     def _toggle_pin(self) -> None:
         """Pin the tail below the other screens, or unpin it."""
@@ -359,7 +363,7 @@ class CommandDispatcher:
     async def _show_last_screen(self) -> None:
         """Switch to the screen that was shown before this one, as it was left."""
         if self._host.page_stack._swap():
-            await self._host.show_place(self._host.page_stack.here)
+            await self._show(self._host.page_stack.here)
         else:
             self._host.remark("No other screen has been opened yet.")
 

@@ -26,8 +26,6 @@ class TailSummary:
         self._state, self._decoder, self._run = state, decoder, run
         self.stop = stop
         self.is_pinned = False
-        self.is_closed = False
-        """Whether the user went back from the tail, instead of switching to another screen."""
         self._formatter: tail_lines.TailLineFormatter | None = None
 
     @property
@@ -36,10 +34,10 @@ class TailSummary:
 
     @property
     def is_running(self) -> bool:
-        """Return whether the tail is reading, and will go on until the user stops it."""
+        """Return whether the tail is reading."""
         snapshot = self._run._newest
         has_ended = self._run._is_stopped or (snapshot is not None and snapshot.state is TailState.ENDED)
-        return (self.is_pinned or not self.is_closed) and not has_ended and self._run.failure is None
+        return not has_ended and self._run.failure is None
 
     def title(self) -> tuple[StatusSegment, ...]:
         """Return the pane's title: what is tailed, how many records matched, and the tail's state."""

@@ -97,6 +97,7 @@ class TailRun:
     def update_spec(self, spec: TailSpec) -> None:
         """Apply a new spec to the tail. If the tail is still starting, the spec is applied once it runs."""
         self.spec = spec
+        self._is_stopped = False  # A new spec can restart a stopped tail, which only its snapshots reveal.
         if self._running is not None:
             self._running.want(spec)
 

@@ -151,8 +151,6 @@ class TailView(View):
         if self._stop_timer is not None:
             self._stop_timer.stop()
             self._stop_timer = None
-        if self._summary is not None:
-            self._summary.is_closed = False
         if place.subject is not None and place != self._start_location:
             self._switch_location(place)
         elif self._restarts_when_shown and self._run and can_restart_cheaply(self._run.spec):
@@ -164,7 +162,6 @@ class TailView(View):
     def _close(self) -> None:
         """Schedule the tail to stop, so that a quick look at a topic does not leave a consumer behind."""
         if self._summary is not None and not self._summary.is_pinned:
-            self._summary.is_closed = True
             self._stop_timer = self.set_timer(HIDDEN_TIMEOUT_S, self._stop_if_hidden)
 
     def _stop_from_elsewhere(self) -> None:
@@ -184,9 +181,10 @@ class TailView(View):
             self._run.stop()
 
     def _stop_if_hidden(self) -> None:
-        """Stop the tail if the view is still hidden, and store a message that says how to resume it."""
+        """Stop the tail if it is still out of sight, and store a message that says how to resume it."""
         self._stop_timer = None
-        if self._run is not None and not self.is_shown:
+        is_pinned = self._summary is not None and self._summary.is_pinned
+        if self._run is not None and not (self.is_shown or is_pinned or self._run._is_stopped):
             self._run.stop()
             self.away = f"Stopped after one minute in the background. {self._resume_hint}"
             self._restarts_when_shown = self.lines.is_following
@@ -273,6 +271,8 @@ class TailView(View):
         snapshot = run.take() if run is not None else None
         if snapshot is not None:
             self._tail = snapshot
+            if self._summary is not None and self._summary.is_running:  # A new filter can restart the tail.
+                self.away, self._restarts_when_shown = None, False
             if snapshot.filter_revision != self._list.revision:
                 self._list.in_full = None
             self._list.show(snapshot)

@@ -35,7 +35,19 @@ async def test_a_tail_that_the_user_went_back_from_is_due_to_stop(tails):
         view = screen_of(ui)
         await ui.press("escape")
         assert view._stop_timer is not None
+        assert "tailing" in ui.header
+        view._stop_if_hidden()
+        await ui.pass_time(5)
+        assert tails.last.is_stopped
         assert "tailing" not in ui.header
+
+
+async def test_a_tail_that_is_pinned_after_going_back_keeps_running(tails):
+    async with tail_of(tails) as ui:
+        view = screen_of(ui)
+        await ui.press("escape", "underscore")
+        view._stop_if_hidden()
+        assert not tails.last.is_stopped
 
 
 async def test_a_pinned_tail_shows_its_newest_records_below_any_screen(tails):
@@ -95,3 +107,24 @@ async def test_every_filter_searches_to_the_same_depth(tails, text):
         await ui.type(text)
         await ui.press("enter")
         assert screen_of(ui)._run.spec.start == LastRecords(10_000)
+
+
+async def test_a_stopped_tail_that_reads_again_is_in_the_header_and_can_be_stopped(tails):
+    async with tail_of(tails) as ui:
+        await ui.press("3", "ctrl+x", "8")
+        await give(ui, tails.last, numbered(1), state=TailState.ENDED)
+        await ui.press("slash", *"c42", "enter")  # The deeper search restarts the tail.
+        await give(ui, tails.last, numbered(2), state=TailState.WAITING)
+        assert screen_of(ui).away is None
+        await ui.press("3")
+        assert "tailing" in ui.header
+        await ui.press("ctrl+x")
+        assert "tailing" not in ui.header
+
+
+async def test_8_returns_to_the_tail_that_the_user_went_back_to(tails):
+    async with tail_of(tails) as ui:
+        await ui.command("tail payments")
+        await ui.press("escape", "underscore", "2", "8")
+        assert ui.app.page_stack.here.subject == "orders"
+        assert (tails.count, tails.last.is_stopped) == (3, False)
