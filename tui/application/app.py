@@ -539,7 +539,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         try:
             entered = parse(event.text, self.state.newest)
             await self.dispatch.run_typed(entered)
-            if (text := navigation_text(entered)) is not None:
+            if (text := navigation_text(entered, self.state.newest.topics)) is not None:
                 self.state._memory.note_command(text)
         except CommandError as error:
             self.refuse(str(error))

@@ -9,6 +9,9 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.changes.audit import default_state_folder
+from ktui.adapters.cluster.events import SourceName, Stamp
+from ktui.adapters.timeline.entries import TimelineEntry
+from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
 from ktui.tui.console._saved import store
 from ktui.tui.console._saved.history import MAX_AGE_S, Gap, join_runs
@@ -103,6 +106,39 @@ async def test_search_terms_are_never_saved():
     assert "topics" in json.loads(path.read_bytes())["commands"]
     assert b"s3cret" not in path.read_bytes()
     assert path.stat().st_mode & 0o077 == 0
+
+
+async def test_a_key_that_was_typed_in_place_of_a_topic_is_not_saved():
+    async with started() as running:
+        for command in ("tail s3cret", "tail key=s3cret", "dlq orders s3cret", "topic orders s3cret"):
+            await running.command(command)
+        await running.command("tail order*,payments s3cret")
+        await running.command("chart orders payments")
+    (path,) = saved_files()
+    saved = set(json.loads(path.read_bytes())["commands"])
+    assert saved == {"tail order*,payments", "chart orders payments"}
+
+
+async def test_the_leader_history_does_not_extend_an_earlier_run_across_the_gap():
+    stamp = Stamp(SourceName.METADATA_LOG, NOW + 1)
+    moved = TimelineEntry(EventKind.CONTROLLER_MOVED, stamp, before=2, after=3, seq=1)
+    group = EventGroup(1, moved, (moved,), moved.counts, NOW + 1, NOW + 1)
+    RunStore(default_state_folder() / "consoles", small().cluster_id).save(Run(NOW, NOW + 9, True, (group,)))
+    async with started(HOUR) as running:
+        assert len(running.app.state.timeline.stories) == 2
+        await running.press("9")
+        await running.pass_time(1)
+        assert running.app.pages.view._history_panel.display
+        assert not any(line.split()[:1] == ["3"] and "━" in line for line in running.lines)
+
+
+async def test_the_history_of_a_topic_does_not_claim_to_begin_with_this_run():
+    async with started(loses_broker=True):
+        pass
+    async with started(HOUR) as running:
+        await running.command("topic orders")
+        await running.press(*["tab"] * 5)
+        await running.until(lambda: "and earlier runs" in running.text)
 
 
 @pytest.mark.parametrize(

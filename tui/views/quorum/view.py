@@ -118,8 +118,9 @@ class QuorumView(TableView):
         """Redraw the leader history to fit its panel, if the panel is visible."""
         if self._history_panel.display:
             width, height = self._history_panel.size
-            terms = leader_terms(self.state.timeline, self.state.snapshot)
-            since = self.state.timeline.since
+            # Earlier runs are left out, because the leader may have changed while ktui was not running.
+            timeline = self.state.picture.timeline
+            terms, since = leader_terms(timeline, self.state.snapshot), timeline.since
             self._history_panel.show(
                 leader_history_lines(terms, since, self.state.times, self.state.now(), width, height)
             )

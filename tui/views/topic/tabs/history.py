@@ -5,6 +5,7 @@ from __future__ import annotations
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.console._saved.history import TimelineWithHistory
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.slices import Steps
@@ -17,7 +18,7 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 
 
 class HistoryTab(TopicTab):
-    """The tab that lists the topic's events since the console started."""
+    """The tab that lists the topic's recent events."""
 
     NAME = "history"
     COLUMNS = topic_history.COLUMNS
@@ -68,7 +69,8 @@ class HistoryTab(TopicTab):
         if timeline is EMPTY_TIMELINE or timeline.since is None:
             return ()
         since = self.state.times.short(timeline.since, self.state.now())
-        return (TextRun(f"since {since}", Tone.WARN if timeline.dropped else Tone.MUTED),)
+        earlier = " and earlier runs" if isinstance(timeline, TimelineWithHistory) else ""
+        return (TextRun(f"since {since}{earlier}", Tone.WARN if timeline.dropped else Tone.MUTED),)
 
     def offers(self) -> frozenset[str]:
         """Return the `open` command if a broker caused the selected event."""
