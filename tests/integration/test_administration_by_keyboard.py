@@ -113,7 +113,8 @@ def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
     assert real.client.topic("led")[0].leader == 1
     command = ktui("-b", real.cluster.bootstrap_servers, "--topic", "led")
     with Terminal(command, columns=80, rows=24, env=real.env) as terminal:
-        terminal.wait_for(has("[partitions]", "1*  2 1 "), 60)
+        terminal.wait_for("[partitions]", 60)
+        terminal.wait_for(lambda lines: "1* 2 1 " in " ".join(" ".join(lines).split()), 60)
         terminal.press("E")
         answer(terminal, "leader 1 → 2", "yes", "Elected the preferred leader for 1 partition")
         wait_until(lambda: real.client.topic("led")[0].leader == 2, WITHIN_S, "broker 2 leads")

@@ -97,4 +97,4 @@ def test_who_decides_and_how_far_the_copy_is(migrating: Sandbox) -> None:
         terminal.wait_for("Quorum  migrating to KRaft", 30)
         terminal.wait_for("Dual write  ZooKeeper is at offset", 30)
         terminal.wait_for("1, 2 in ZooKeeper mode", 30)
-        terminal.wait_for("101 voter", 30)
+        terminal.wait_for(lambda lines: "101 voter" in " ".join(" ".join(lines).split()), 30)

@@ -20,7 +20,7 @@ _WORKING: Final = ("ok", "under-replicated", "at min ISR")
 _BLOCKED: Final = ("offline", "under min ISR", "writes stalled", "not responding")
 _BROKER_ROWS: Final = {
     "Overview": rf"│ [●▲✕▼] (\d) +(?:r\d +)?({_STATE}|)",
-    "Brokers": rf"(?m)^\W+(\d) \S+ +(?:r\d +)?({_STATE})",
+    "Brokers": rf"(?m)^\W+(\d) +\S+ +(?:r\d +)?({_STATE})",
     "status": rf"(?m)^ +(\d)  \S+ +({_STATE})",
 }
 
@@ -30,7 +30,7 @@ def _broker_states(name: str, screen: str) -> dict[int, str]:
 
 
 def _quorum_states(screen: str) -> dict[int, str]:
-    return {int(node): state for node, state in re.findall(rf"(\d+) (?:voter|observer) +({_STATE})", screen)}
+    return {int(node): state for node, state in re.findall(rf"(\d+) +(?:voter|observer) +({_STATE})", screen)}
 
 
 def _voter_states(brokers_screen: str) -> dict[int, str]:

@@ -150,7 +150,7 @@ def overview(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterat
 @_continuous
 def brokers(truth: ClusterTruth, partitions: Partitions, screen: str) -> Iterator[str]:
     """Check each broker's leaders and out-of-sync replicas, and the selected broker's impact if it is down."""
-    rows = re.findall(r"(?m)^\W+(\d) \S+ .*?[━─╸╺]+ +(\d+) +\d+ +(\d+) ", screen)
+    rows = re.findall(r"(?m)^\W+(\d) +\S+:\d+ .*? (\d+) [━─╸╺]+ +\d+ +(\d+) ", screen)
     real = {node.id: sum(each.leader == node.id for each in partitions) for node in truth.brokers}
     yield from _expect("leaders", {int(broker): int(count) for broker, count, _ in rows}, real)
     if not any(each.is_deleting for each in partitions):  # Metadata does not show where their replicas are.
