@@ -15,12 +15,15 @@ from tests.support.outages.truth import ClusterTruth
 
 
 @pytest.fixture
-def truth() -> ClusterTruth:
+def truth(tmp_path: Path) -> ClusterTruth:
     """Return three combined nodes, of which 2 is dead, and one partition that receives 100 msg/s."""
     nodes = [
         SimpleNamespace(id=n, name=f"broker-{n}", role=Role.BROKER, controller_port=n) for n in (1, 2, 3)
     ]
-    truth = ClusterTruth(Mock(status=lambda: SimpleNamespace(nodes=nodes, data_dir=Path())))
+    (tmp_path / "logs").mkdir()
+    for node in nodes:
+        (tmp_path / "logs" / f"{node.name}.log").touch()
+    truth = ClusterTruth(Mock(status=lambda: SimpleNamespace(nodes=nodes, data_dir=tmp_path)))
     truth.inject(FaultAction.KILL, "broker-2")
     truth.writers = [SimpleNamespace(name="usual-0", rate=lambda: 100, accepts_writes=lambda _: True)]
     truth.leaders = {"usual-0": 1}
