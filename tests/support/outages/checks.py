@@ -158,7 +158,9 @@ def problems(truth: ClusterTruth, screen: str) -> Iterator[str]:
             yield f"{node.name} is not listed"
     catching_up = set(map(int, re.findall(r"broker (\d+) is catching up", screen)))
     throttled = {truth.catching_up} - {None}
-    if truth.has_majority() and not throttled <= catching_up <= throttled | truth.out_of_sync():
+    # The list shows only causes, and catching up is a symptom of flapping.
+    flapping = set(map(int, re.findall(r"broker (\d+) keeps dropping out", screen))) & truth.suspects()
+    if truth.has_majority() and not throttled - flapping <= catching_up <= throttled | truth.out_of_sync():
         yield f"brokers that are catching up: shown {catching_up}, really {throttled}"
     current, _, _history = screen.partition("Events around that time")
     is_lost = "no active controller" in current or "ZooKeeper is not responding" in current
