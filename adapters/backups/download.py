@@ -13,9 +13,10 @@ from ktui.adapters.backups.file_writer import BackupWriter
 from ktui.adapters.backups.verification import Progress
 from ktui.adapters.client.batches.compiled_reader import is_intact, iter_record_chunks
 from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError, GuardError, NoResponseError, ProtocolError
+from ktui.adapters.common.errors import AdapterError, GuardError, NoResponseError, ProtocolError, RequestError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.records.reading.budget import BandwidthLimiter
 
@@ -32,6 +33,15 @@ def reject_masked(masks: Masks, topic: str, headers: Sequence[tuple[str, bytes |
             "masked",
             f"The profile masks records of {topic}, and a backup would reveal them. Use a profile without `masks`.",
         )
+
+
+def _is_topic_gone(result: RecordSet | AdapterError) -> bool:
+    """Return whether a fetch failed and the metadata then confirmed that the topic no longer exists."""
+    return (
+        isinstance(result, RequestError)
+        and result.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        and not result.is_retriable
+    )
 
 
 class Download:
@@ -93,6 +103,9 @@ class Download:
         for partition, result in results.items():
             if isinstance(result, OffsetOutOfRangeError):
                 await self._skip_missing(partition)
+            elif _is_topic_gone(result) and any(self._counts):
+                # The records that were read so far may now be the only copy, so the file is kept.
+                self._add_gap(partition, self._ends[partition], "the topic was deleted during the backup")
             elif isinstance(result, AdapterError):
                 raise result
             else:

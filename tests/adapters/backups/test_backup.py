@@ -200,3 +200,19 @@ async def test_final_offsets_replace_the_earlier_ones(
     assert await values(result) == [b"a", b"b", b"c"]
     await save_final_offsets(result, TopicGroups(errors=["broker 1: no response"]))
     assert "broker 1: no response" in (await verify_backup(path)).trailer.notes[-1]
+
+
+async def test_the_records_read_before_the_topic_was_deleted_are_kept(
+    cluster: LogCluster, path: Path
+) -> None:
+    for log in cluster.create("orders", 17):  # One more than a fetch covers.
+        log.append([(None, b"a")])
+
+    def delete() -> None:
+        cluster.topics.clear()
+        cluster.topic_ids.clear()
+
+    result = await take(cluster, path, delete)
+    assert (result.is_complete, files(path)) == (False, [f"{path.name}.incomplete"])
+    assert [(gap.partition, gap.start, gap.end) for gap in result.trailer.gaps] == [(16, 0, 1)]
+    assert await values(result) == [b"a"] * 16
