@@ -108,6 +108,11 @@ def _partition_warnings(found: TopicUsers) -> Iterator[str]:
             f"This topic is an input of {_names(applications)}. An application with state or joins stops when the "
             "partition counts of its topics no longer match, and must then be reset."
         )
+    if groups := _select(found, UserKind.CONSUMER_GROUP, Role.CONSUMER):
+        yield (
+            f"This topic is read by {_names(groups)}. With auto.offset.reset=latest, the default, a group skips "
+            "the records that are written to a new partition before the group starts to read it."
+        )
     yield from gap_warnings(found.gaps, Check.GROUPS, Check.MIRROR_MAKER)
 
 

@@ -217,3 +217,11 @@ async def test_a_deletion_names_the_subjects(cluster: Cluster, monkeypatch: pyte
     monkeypatch.setattr(SubjectRegistry, "names", lambda _: ("orders-value", "orders-eu-value"))
     cluster.target = ConnectionConfig(schema_registry="http://127.0.0.1:1")
     assert "will keep subject orders-value," in await cluster.warnings(DeleteTopic("orders"))
+
+
+async def test_adding_partitions_names_the_groups_that_may_skip_records(cluster: Cluster) -> None:
+    assert "group billing. With auto.offset.reset=latest" in await cluster.warnings(
+        AddPartitions("orders", 3)
+    )
+    cluster.admin.put("unused", ((1,),))
+    assert "auto.offset.reset" not in await cluster.warnings(AddPartitions("unused", 3))
