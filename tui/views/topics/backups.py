@@ -44,6 +44,7 @@ _RATE: Final = Field(
 )
 _DIRECTORY: Final = Field("directory", "Directory", read=parse_path, hint="empty: no backup")
 _BACKUP_INTRO: Final = "Saves the records, configs and group offsets. The cluster is not changed."
+_CANCEL_WARNING: Final = "If you stop the backup now, its unfinished file is removed."
 _EVERYTHING: Final = "records and group offsets"
 _SCOPE: Final = Field("scope", "Restore", choices=(_EVERYTHING, "only the empty topic"))
 
@@ -75,7 +76,7 @@ async def back_up(app: DialogHost, chosen: Selection) -> None:
         start = partial(_start_backup, app, name, path, values["rate"])
         try:
             with _track_backup(name, path, last_attempt):
-                result = await run_with_progress(app, title, f"Writing {path}", start)
+                result = await run_with_progress(app, title, f"Writing {path}", start, loss=_CANCEL_WARNING)
         except AdapterError as error:
             earlier, form = form, make_form()
             form.resume(earlier, safe(f"{str(error).rstrip('.')}. No backup was written."))
