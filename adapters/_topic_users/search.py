@@ -161,9 +161,9 @@ class UserSearch:
         except NotSupportedError:
             await self.groups.is_done.wait()
             names, aliases = [], set(self._mirror_groups())
-            if not aliases:
-                reason = "the server cannot list topics by prefix; plans and the console check it"
-                self._gaps.append(Gap(Check.MIRROR_MAKER, reason, is_permanent=True))
+            # The groups reveal only the flows into this cluster, so a flow out of it can still be missed.
+            reason = "the server cannot list topics by prefix; plans and the console check it"
+            self._gaps.append(Gap(Check.MIRROR_MAKER, reason, is_permanent=True))
         described = await client.describe_topics(
             set(candidate_names(aliases, self._topics)).difference(names)
         )
