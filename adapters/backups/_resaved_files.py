@@ -42,6 +42,11 @@ def with_original_line_ends(lines: bytes) -> bytes:
 
 def repair_advice(path: Path, first_line: bytes) -> str | None:
     """Return an error message with the command that converts a recognized kind of file, or None."""
+    if _is_saved_definition(path):
+        return (
+            f"{path} is the definition of a deleted topic, and has no records. To create the empty topic, "
+            "use `:recreate` in the console."
+        )
     for position, magic, kind, command in _REPAIRS:
         if first_line.startswith(magic, position):
             repair = command.format(file=shlex.quote(str(path)), result=_unused_stem())
@@ -49,6 +54,15 @@ def repair_advice(path: Path, first_line: bytes) -> str | None:
                 f"Cannot read {path} as a backup, because it {kind}. Run `{repair}`, and restore the result."
             )
     return None
+
+
+def _is_saved_definition(path: Path) -> bool:
+    """Return whether the file is one that a deletion saves. It is indented JSON, but no repair makes it a backup."""
+    try:
+        with path.open("rb") as file:
+            return b'\n  "saved_at":' in file.read(64)
+    except OSError:
+        return False
 
 
 def _unused_stem() -> str:

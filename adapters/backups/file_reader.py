@@ -57,6 +57,8 @@ def file_stamp(path: Path) -> FileStamp:
         status = path.stat()
     except OSError as error:
         raise _unreadable(path, error) from None
+    if stat.S_ISDIR(status.st_mode):
+        raise ConfigError(f"{path} is a directory. Specify one of the backup files in it.")
     if not stat.S_ISREG(status.st_mode):
         raise ConfigError(f"{path} is not a regular file. A backup is read twice, so it cannot be a pipe.")
     return FileStamp(status.st_size, status.st_mtime_ns)

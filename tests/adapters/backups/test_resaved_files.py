@@ -20,6 +20,7 @@ import cramjam
 import pytest
 
 from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.changes.topics.definition import TopicDefinition, save_definition
 from ktui.adapters.common.errors import ConfigError
 from tests.support.backups import FORMAT_1
 
@@ -82,3 +83,11 @@ def test_a_second_repair_does_not_overwrite_its_input(
     (command,) = re.findall("`(.*)`", str(raised.value))
     subprocess.run(["sh", "-c", command], cwd=tmp_path, check=True)
     assert path.read_bytes() == data
+
+
+def test_the_other_paths_that_a_deletion_names_are_recognized(tmp_path: Path) -> None:
+    save_definition(TopicDefinition("orders", None, ((1,),), {}), tmp_path, cluster_id="c", recreate="")
+    with pytest.raises(ConfigError, match=":recreate"):
+        asyncio.run(verify_backup(next(tmp_path.rglob("*.json"))))
+    with pytest.raises(ConfigError, match="is a directory"):
+        asyncio.run(verify_backup(tmp_path))
