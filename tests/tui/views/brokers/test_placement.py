@@ -178,3 +178,14 @@ async def test_tab_enters_a_map_that_has_not_appeared_yet() -> None:
         await ui.until(lambda: "All topics on broker 1" in ui.text)
         await ui.press("right")
         await ui.until(lambda: "All topics on broker 2" in ui.text)
+
+
+async def test_a_map_that_was_left_shows_the_worst_topics_of_a_later_outage() -> None:
+    topics = [topic("audit", [partition(0, (1,))]), *(topic(f"t{index:02}") for index in range(30))]
+    async with console(kraft(topics), first_screen="brokers") as ui:
+        await ui.until(lambda: "audit" in drawn(ui))
+        await ui.press("tab", "down", "tab")
+        await ui.give(without_broker_2(kraft(topics)))
+        await ui.until(lambda: "✕ broker 2" in ui.text)
+        assert "all topics" in ui.text
+        assert next(iter(drawn(ui))) == "t00"

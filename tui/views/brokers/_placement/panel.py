@@ -94,8 +94,10 @@ class PlacementMap(Vertical):
             self._rebuilder.request(from_start=True)
 
     def set_active(self, is_active: bool) -> None:
-        """Show or hide the cursor."""
+        """Show or hide the cursor. A hidden cursor returns to the top, so that the worst topics stay visible."""
         self.is_active = is_active
+        if not is_active:
+            self.grid.move_to_index(0)
         self._show_cursor()
 
     def select_broker(self, broker: object) -> None:
@@ -127,6 +129,8 @@ class PlacementMap(Vertical):
         self._model = model
         self.grid.empty_text = self.name_filter.no_match_message
         self.grid.set_columns(model.source.layout.specs)
+        if not self.is_active:
+            self.grid.stay_on_top()
         self.grid.show(model)
         self._find_roles()
         self.select_broker(self._broker)
