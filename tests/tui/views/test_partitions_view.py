@@ -202,3 +202,12 @@ async def test_a_partitions_name_is_a_command_and_still_matches_topics():
     async with console(kraft([topic("orders", 6), topic("orders-3x", 2)])) as ui:
         await ui.command("orders-3")
         assert listed_partitions(ui) == [("orders", 3), ("orders-3x", 0), ("orders-3x", 1)]
+
+
+async def test_the_leaders_of_a_broker_open_from_the_list_of_brokers():
+    async with console(kraft([topic("orders", 6)])) as ui:
+        await ui.press("2", "down", "l")
+        await ui.until(lambda: "as leader" in ui.text)
+        assert listed_partitions(ui) == [("orders", 1), ("orders", 4)]
+        await ui.press("escape", "enter")
+        await ui.until(lambda: "6 partitions" in ui.lines[2])

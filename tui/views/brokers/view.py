@@ -298,14 +298,16 @@ class BrokersView(DetailedTableView):
         if self._balance.has_balance:
             offered |= {"cancel-balance"}
         if isinstance(self.table.cursor_key, int):
-            offered |= {"open", "describe", "edit-config", "move", "why-here"}
+            offered |= {"open", "describe", "edit-config", "move", "why-here", "leaders-only", "out-of-sync"}
         return offered
 
     def run_command(self, name: str) -> None:
-        """Open the selected broker's configs, or switch between the table and the map."""
+        """Open the selected broker's configs or filtered partitions, or switch between the table and the map."""
         key = self.table.cursor_key
         if name == "describe" and isinstance(key, int):
             self.post_message(Navigate(Location(ScreenName.BROKER_SETTINGS, key)))
+        elif name in ("leaders-only", "out-of-sync") and isinstance(key, int):
+            self.post_message(Navigate(Location(ScreenName.BROKER, key, name)))
         elif name in ("next-tab", "previous-tab"):
             self._activate(is_map=not self._map.is_active)
         else:

@@ -33,12 +33,14 @@ class PlacedPartitionsView(PartitionTableView):
         super().__init__(state)
         self._brokers: frozenset[int] = frozenset()
         self._topic: str | None = None
+        self._leaders_only = False
 
     def show_location(self, place: Location) -> None:
         """Show a cell's partitions, worst first. The marks and the filter of another cell are discarded."""
         cell = frozenset(map(int, str(place.subject).split(","))), place.aspect
-        if cell != self.filter_key():
+        if cell != (self._brokers, self._topic):
             self._brokers, self._topic = cell
+            self._leaders_only = False
             self.marks, self.sort = frozenset(), ("health", False)
             self.table.move_to_index(0)
             self.table.stay_on_top()
@@ -46,10 +48,20 @@ class PlacedPartitionsView(PartitionTableView):
         super().show_location(place)
 
     def filter_key(self) -> Hashable:
-        return self._brokers, self._topic
+        return self._brokers, self._topic, self._leaders_only
+
+    def offered_commands(self) -> frozenset[str]:
+        return super().offered_commands() | {"leaders-only"}
+
+    def run_command(self, name: str) -> None:
+        if name == "leaders-only":
+            self._leaders_only = not self._leaders_only
+            self.rebuild_from_start()
+        else:
+            super().run_command(name)
 
     def create_selector(self) -> PartitionSelector:
-        brokers, name = self._brokers, self._topic
+        brokers, name, has_followers = self._brokers, self._topic, not self._leaders_only
 
         def pick(topic: Topic) -> Iterable[int]:
             if name not in (None, topic.name):
@@ -58,7 +70,7 @@ class PlacedPartitionsView(PartitionTableView):
             return (
                 index
                 for index, (leader, replicas) in enumerate(rows)
-                if leader in brokers or not brokers.isdisjoint(lookup_replicas(replicas))
+                if leader in brokers or (has_followers and not brokers.isdisjoint(lookup_replicas(replicas)))
             )
 
         return PartitionSelector(pick, lambda chunk: name is None or name in chunk.names)
@@ -67,4 +79,7 @@ class PlacedPartitionsView(PartitionTableView):
         brokers = sorted(self._brokers)
         where = counted(len(brokers), "broker") if len(brokers) > 1 else f"broker {ids(brokers)}"
         name = TextRun(f"{safe(self._topic or 'All topics')} on {where}", Tone.TITLE)
-        return name, TextRun(f"  {counted(self.table.model.count, 'partition')}", Tone.MUTED)
+        count = f"  {counted(self.table.model.count, 'partition')}"
+        return name, TextRun(f"{count}, as leader", Tone.ACCENT) if self._leaders_only else TextRun(
+            count, Tone.MUTED
+        )

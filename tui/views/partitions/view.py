@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import ClassVar
+from typing import ClassVar, Final
 
 from textual import on
 
@@ -47,6 +47,12 @@ from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, line
+
+_BROKER_FILTERS: Final = {
+    "leaders-only": BrokerPartitionFilter.LEADERS,
+    "out-of-sync": BrokerPartitionFilter.OUT_OF_SYNC,
+}
+"""The filters of a broker's page, by the name of their command. A location's aspect can name one too."""
 
 
 @method_aliases(
@@ -321,6 +327,9 @@ class BrokerPartitionsView(PartitionTableView):
             self.table.move_to_index(0)
             self.table.stay_on_top()
             self.set_filter("")
+        # Coming back to the same location keeps the filter that the user chose meanwhile.
+        if place is not self._location and (place.aspect or (self._location and self._location.aspect)):
+            self._partition_filter = _BROKER_FILTERS.get(place.aspect or "", BrokerPartitionFilter.ALL)
         super().show_location(place)
 
     def sort_remark(self) -> Line:
@@ -396,10 +405,7 @@ class BrokerPartitionsView(PartitionTableView):
         if name == "describe":
             self.post_message(Navigate(Location(ScreenName.BROKER_SETTINGS, self._broker)))
             return
-        requested = {
-            "leaders-only": BrokerPartitionFilter.LEADERS,
-            "out-of-sync": BrokerPartitionFilter.OUT_OF_SYNC,
-        }.get(name)
+        requested = _BROKER_FILTERS.get(name)
         if requested is None:
             super().run_command(name)
             return

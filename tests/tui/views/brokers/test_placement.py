@@ -189,3 +189,14 @@ async def test_a_map_that_was_left_shows_the_worst_topics_of_a_later_outage() ->
         await ui.until(lambda: "✕ broker 2" in ui.text)
         assert "all topics" in ui.text
         assert next(iter(drawn(ui))) == "t00"
+
+
+async def test_the_partitions_of_a_cell_can_be_narrowed_to_its_leaders() -> None:
+    rows = [partition(0, (1, 2)), partition(1, (2, 1))]
+    async with console(kraft([topic("a", rows)]), first_screen="brokers") as ui:
+        await ui.until(lambda: "a" in drawn(ui))
+        await ui.press("tab", "down", "right", "enter")
+        await ui.until(lambda: "a on broker 2  2 partitions" in ui.text)
+        await ui.press("l")
+        await ui.until(lambda: "a on broker 2  1 partition, as leader" in ui.text)
+        assert ui.app.pages.view.table.cursor_key == ("a", 1)
