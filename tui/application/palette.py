@@ -11,10 +11,12 @@ from textual.command import DiscoveryHit, Hit, Provider
 from textual.content import Content
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.search import Match, search
 from ktui.tui.application.bindings import palette_entry
 from ktui.tui.application.dispatch import CommandDispatcher
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists._partition_name import named_partition
 from ktui.tui.resources.topics import complete_topic_name, topic_location
 from ktui.tui.text.sanitise import safe
 from ktui.tui.themes.palettes import OWN_THEMES
@@ -76,8 +78,14 @@ class TopicProvider(Provider):
     """A palette provider that finds topics by name."""
 
     async def search(self, query: str) -> AsyncIterator[Hit]:
-        """Yield a hit that opens each topic whose name contains the query."""
+        """Yield a hit that opens each topic whose name contains the query, and the partition that it names."""
         snapshot = cast("HasState", self.app).state.snapshot
+        if named := named_partition(query, snapshot.topics):
+            name, index = named
+            go = partial(self.app.post_message, Navigate(Location(ScreenName.TOPIC, name, partition=index)))
+            # A topic with exactly this name comes first.
+            score = 0.49 if snapshot.topics.get(query) else 0.55
+            yield Hit(score, Content(safe(f"{name}-{index}")), go, text=f"{name}-{index}", help="partition")
         for rank, name in enumerate(search_topics(snapshot, query)):
             go = partial(self.app.post_message, Navigate(topic_location(name)))
             # Rank topics below the commands that also match.

@@ -5,14 +5,21 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.cluster.topics import Topic, TopicMap
 
 _NAME: Final = re.compile(r"(\S+)[- :]([0-9]{1,9})")
 
 
+def split_partition_name(text: str, topics: TopicMap) -> tuple[Topic, int] | None:
+    """Return the existing topic and the index that the text names, even if the topic has no such partition."""
+    if (found := _NAME.fullmatch(text.strip())) is None or (topic := topics.get(found[1])) is None:
+        return None
+    return topic, int(found[2])
+
+
 def named_partition(text: str, topics: TopicMap) -> tuple[str, int] | None:
     """Return the topic and index of the existing partition that the text names, if any."""
-    if (found := _NAME.fullmatch(text.strip())) is None:
+    if (found := split_partition_name(text, topics)) is None:
         return None
-    topic, index = topics.get(found[1]), int(found[2])
-    return None if topic is None or index >= topic.partition_count else (topic.name, index)
+    topic, index = found
+    return (topic.name, index) if index < topic.partition_count else None

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from ktui.tui.actions.command import Argument, Command, CommandLocation, HelpGroup
+from ktui.tui.actions.command import Argument, Command, CommandError, CommandLocation, HelpGroup
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.resource_type import ResourceType
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selection import Selection, SelectionSource
-from ktui.tui.lists._partition_name import named_partition
+from ktui.tui.lists._partition_name import split_partition_name
 from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
@@ -35,10 +35,20 @@ def _command_for_topic(snapshot: ClusterSnapshot, word: str, rest: str) -> str |
     """Return the command implied by typing a topic name, or None if the word is not a topic.
 
     `:orders` opens that topic, `:orders c42` searches it for the key, and `:orders-3` shows that partition.
+    Raises CommandError if the topic has no such partition.
     """
-    if snapshot.topics.get(word) is None:
-        return "partitions" if not rest and named_partition(word, snapshot.topics) else None
-    return ScreenName.TAIL if rest else ScreenName.TOPIC
+    if snapshot.topics.get(word) is not None:
+        return ScreenName.TAIL if rest else ScreenName.TOPIC
+    if rest or (found := split_partition_name(word, snapshot.topics)) is None:
+        return None
+    topic, index = found
+    if index < topic.partition_count:
+        return "partitions"
+    if not topic.partition_count:
+        return None
+    raise CommandError(
+        f"{topic.name} has no partition {index}. Its last partition is {topic.partition_count - 1}."
+    )
 
 
 def complete_last_topic_name(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:

@@ -211,3 +211,26 @@ async def test_the_leaders_of_a_broker_open_from_the_list_of_brokers():
         assert listed_partitions(ui) == [("orders", 1), ("orders", 4)]
         await ui.press("escape", "enter")
         await ui.until(lambda: "6 partitions" in ui.lines[2])
+
+
+async def test_a_partition_that_was_found_by_its_name_is_tailed_alone():
+    async with console(kraft([topic("orders", 6)])) as ui:
+        await ui.command("orders-3")
+        await ui.press("t")
+        here = ui.app.page_stack.here
+        assert (here.screen, here.subject, here.aspect) == ("tail", "orders", "partition=3")
+
+
+async def test_a_partition_that_does_not_exist_is_not_an_unknown_command():
+    async with console(kraft([topic("orders", 6)])) as ui:
+        await ui.command("orders-6")
+        await ui.until(lambda: "orders has no partition 6" in ui.text)
+
+
+async def test_the_palette_and_the_topic_filter_lead_to_a_named_partition():
+    async with console(kraft([topic("orders", 6)])) as ui:
+        await ui.press("3", "slash", *"orders-3", "enter")
+        await ui.until(lambda: "Type :orders-3" in ui.text)
+        await ui.press("ctrl+p", *"orders-3", "enter")
+        await ui.until(lambda: ui.app.page_stack.here.screen == "topic")
+        assert (ui.app.page_stack.here.subject, ui.app.page_stack.here.partition) == ("orders", 3)

@@ -212,6 +212,13 @@ class PartitionTableView(TableView):
         if isinstance(event.key, tuple):
             self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0], partition=event.key[1])))
 
+    def location_for_command(self, command: str) -> Location | None:
+        """Return the records of only the selected partition for `tail-here`, if the filter names it."""
+        named = named_partition(self.name_filter.text, self.state.snapshot.topics)
+        if command == "tail-here" and named is not None and named == self.table.cursor_key:
+            return Location(ScreenName.TAIL, named[0], f"partition={named[1]}")
+        return super().location_for_command(command)
+
     def current_topic(self) -> str | None:
         """Return the topic of the partition under the cursor, or None if there is no row."""
         key = self.table.cursor_key

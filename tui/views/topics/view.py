@@ -16,6 +16,7 @@ from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.rates import RATE, SHARED_SCALE_TOPICS, RateRenderer
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.lists._partition_name import named_partition
 from ktui.tui.lists.cached_order import CachedOrder
 from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
@@ -24,6 +25,7 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HEALTH, HelpPage
@@ -362,6 +364,9 @@ class TopicsView(DetailedTableView):
             return "No topics have problems."
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
             return NO_TOPICS
+        if named := named_partition(self.name_filter.text, self.state.snapshot.topics):
+            name = safe(f"{named[0]}-{named[1]}")
+            return f"{name} is a partition. Type :{name} to show it."
         return super().empty_text(model)
 
     def priority_keys(self) -> Mapping[str, str]:
