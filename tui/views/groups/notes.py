@@ -119,7 +119,13 @@ def lag_advice(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterato
     diagnose_key = key_text(BY_NAME["why-here"], keymap or {})
     match detail.status:
         case LagStatus.STALLED:
-            problem = "The group has members but is not committing."
+            parts = detail.parts or ()
+            stuck = sum(part.status is LagStatus.STALLED for part in parts)
+            problem = (
+                f"The group is stuck on {stuck:,} of {len(parts):,} partitions."
+                if 0 < stuck < len(parts)
+                else "The group has members but is not committing."
+            )
             action = f"press {diagnose_key} to find out why."
         case LagStatus.STOPPED:
             problem = "No consumers are running."
