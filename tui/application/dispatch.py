@@ -526,8 +526,8 @@ def copy_confirmation(text: str) -> str:
     """
     if (lines := len(text.splitlines())) > 1:
         return f"Copied {lines:,} lines, {size_with_unit(len(text.encode(errors='replace')))}."
-    first = text.split("\t")[0][:50]
-    return f"Copied: {first}{'' if first == text else '…'}"
+    shown = text.replace("\t", "  ")
+    return f"Copied: {shown[:50]}{'…' if len(shown) > 50 else ''}"
 
 
 def next_theme(worn: str) -> str:

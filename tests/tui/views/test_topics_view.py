@@ -178,7 +178,7 @@ async def test_copy_gives_the_row() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "y")
         assert ui.app.clipboard.split("\t")[:3] == ["payments", "12", "3"]
-        await ui.until(lambda: "Copied: payments" in ui.text)
+        await ui.until(lambda: "Copied: payments  12  3" in ui.text)
 
 
 async def test_sizes_one_may_not_ask_for() -> None:
