@@ -124,7 +124,7 @@ def test_the_readme_is_read_in_three_minutes() -> None:
 
 
 def test_the_page_of_keys_has_every_key_and_every_word_without_one() -> None:
-    quoted = re.findall(r"`([^`]+)`", (ROOT / "docs/keys.md").read_text())
+    quoted = re.findall(r"`([^`]+)`", (ROOT / "docs/keys.md").read_text().replace(r"\|", "|"))
     documented = {word.replace("ctrl+", "^") for text in quoted for word in text.split()} | set("12345678")
     keys = {command.key_text for command in COMMANDS if command.keys}
     words = {f":{command.aliases[0]}" for command in COMMANDS if not command.keys and command.aliases}

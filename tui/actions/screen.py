@@ -65,6 +65,8 @@ class Screen(NamedTuple):
     word: str = ""
     """The command word that is shown, if it differs from the name."""
     keywords: str = ""
+    resumes: bool = False
+    """Whether the screen's key returns to its last subject, because that is still running, instead of to its picker."""
 
     @property
     def label(self) -> str:

@@ -7,10 +7,9 @@ from typing import Final
 from ktui.tui.console.state import ConsoleState
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment, arrange
-from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.cells import TextRun, Tone
 from ktui.widgets.text.fitting import cut_start
 
-_KEYS: Final = (("tail", "open"), ("pin-tail", "unpin"), ("stop-reading", "stop"))
 _MIN_ROWS: Final = 3
 _MAX_ROWS: Final = 10
 _NAMES_TOPIC_FROM_WIDTH: Final = 100
@@ -19,34 +18,24 @@ _NAMES_TOPIC_FROM_WIDTH: Final = 100
 class PinnedTail(LinesPanel):
     """A title and the newest records. Its height depends only on the terminal, so the screen above never jumps."""
 
-    def follow(self, state: ConsoleState, *, is_tail_shown: bool) -> None:
+    def follow(self, state: ConsoleState) -> None:
         """Show the pinned tail, or hide the pane if there is none or the Records screen shows it."""
         tail = state._tail
-        is_shown = tail is not None and tail.is_pinned and not is_tail_shown
+        is_shown = tail is not None and tail.is_pinned and not tail.is_shown
         is_frozen = state.is_paused and self.display
         self.set_class(is_shown, "-open")
         if tail is None or not is_shown or is_frozen:
             return
         width, rows = self.app.size.width, min(_MAX_ROWS, max(_MIN_ROWS, self.app.size.height // 6))
-        keys = StatusSegment(_key_hints(state), rank=2, grow_right=True)
-        title = arrange((StatusSegment((TextRun("──", Tone.RULE),)), *tail.title(), keys), width)
+        title = arrange((StatusSegment((TextRun("──", Tone.RULE),)), *tail.title()), width)
         records = tail.lines(width, rows)
         self.show((title, *records, *[()] * (rows - len(records))))
 
 
-def _key_hints(state: ConsoleState) -> Line:
-    hints = (
-        run
-        for name, label in _KEYS
-        for run in (TextRun(f"  {state.key(name)}", Tone.KEY), TextRun(f" {label}", Tone.MUTED))
-    )
-    return tuple(hints)
-
-
-def tail_segments(state: ConsoleState, width: int, *, is_tail_shown: bool) -> tuple[StatusSegment, ...]:
+def tail_segments(state: ConsoleState, width: int) -> tuple[StatusSegment, ...]:
     """Return the header's note of a running tail. It is never dropped, because the tail puts load on the brokers."""
     tail = state._tail
-    if tail is None or is_tail_shown or not tail.is_running:
+    if tail is None or tail.is_shown or not tail.is_running:
         return ()
     text = f"tailing {cut_start(tail.topic, 20)}" if width >= _NAMES_TOPIC_FROM_WIDTH else "tailing"
     return (StatusSegment((TextRun(text, Tone.ACCENT),), grow_right=True),)

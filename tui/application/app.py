@@ -23,7 +23,7 @@ from ktui.adapters.common._running_work import interrupt_running_work, running_w
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, COMMANDS
-from ktui.tui.actions.page_stack import Location, PageStack, ScreenName
+from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.application import startup_preview
@@ -244,9 +244,9 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         """Update the header, the pinned tail, the browser tab and, if `with_tabs` is set, the tab bar."""
         surroundings = self.state.surroundings(self.size.width)
         *facts, age = header_segments(self.state.snapshot, surroundings)
-        tail = tail_segments(self.state, self.size.width, is_tail_shown=self._is_tail_shown)
+        tail = tail_segments(self.state, self.size.width)
         self.header.show((*facts, *tail, age))
-        self._pinned_tail.follow(self.state, is_tail_shown=self._is_tail_shown)
+        self._pinned_tail.follow(self.state)
         for screen in self.screen_stack:
             if isinstance(screen, Dialog) and isinstance(screen.title_bar, StatusLine):
                 screen.title_bar.show(self._dialog_title())
@@ -258,11 +258,6 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
             self._tab.follow(surroundings, self.page_stack.here)
         if with_tabs:
             self.tab_bar.update_tabs(self.state, self.dispatch.offered(), self.page_stack.places)
-
-    @property
-    def _is_tail_shown(self) -> bool:
-        here = self.page_stack.here
-        return here.screen == ScreenName.TAIL and here.subject is not None
 
     def make_title_bar(self) -> StatusLine:
         """Return the title bar for a new dialog, which `show_header` then updates."""
@@ -327,7 +322,7 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if self._redraw_schedule.is_due() or has_lock_changed:
             self._redraw_live_values(with_tabs=has_lock_changed)
         else:
-            self._pinned_tail.follow(self.state, is_tail_shown=self._is_tail_shown)
+            self._pinned_tail.follow(self.state)
 
     def _redraw_live_values(self, *, with_tabs: bool = True) -> None:
         """Redraw rates, groups, events and times when the cluster metadata has not changed."""

@@ -13,7 +13,7 @@ from ktui.adapters.common._running_work import running_work
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.commands import BY_NAME, EXPORT_FORMATS, Command
-from ktui.tui.actions.page_stack import Location, PageStack, ScreenName
+from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.resource_types import resolve_command
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.selection import Selection
@@ -114,8 +114,6 @@ class CommandDispatcher:
             "back": self._back,
             "last-screen": self._show_last_screen,
             "quit": self._quit,
-            "pin-tail": self._toggle_pin,
-            "stop-reading": self._stop_reading,
             "filter": host.open_filter,
             "command": lambda: self._open_command_bar(""),
             "help": host.show_help,
@@ -185,6 +183,11 @@ class CommandDispatcher:
                 await waiting
         elif command.argument.is_required:
             self._open_command_bar(f"{command.aliases[0]} ")
+        elif (
+            tail := self._host.state._tail
+        ) and name in tail.commands() - self._host.pages.view.offered_commands():
+            self._host.remark(tail.run_command(name))
+            self._host.show_all()
         else:
             view = self._host.pages.view
             (view.run_table_command if name in view.table_commands() else view.run_command)(name)
@@ -194,12 +197,12 @@ class CommandDispatcher:
         """Return the location that a screen's command opens, or None if the name is not a screen.
 
         A screen with a picker opens the picker. If the picker is already displayed, the screen returns to its
-        last subject. The Records screen does so from any other screen too, because its tail is still there.
+        last subject. One that `resumes` does so from any other screen too.
         """
         if name not in SCREENS:
             return None
         place, here = Location(name), self._host.page_stack.here
-        returns = here == place or (name == ScreenName.TAIL and here.screen != name)
+        returns = here == place or (SCREENS[name].resumes and here.screen != name)
         return self._last_locations.get(name, place) if returns else place
 
     def make_run_callback(self, name: str) -> Callable[[], Awaitable[None]]:
@@ -338,27 +341,6 @@ class CommandDispatcher:
     async def _go_back(self) -> None:
         self._host.pages.view._close()
         await self._show(self._host.page_stack.back())
-
-    def _toggle_pin(self) -> None:
-        """Pin the tail below the other screens, or unpin it."""
-        if (tail := self._host.state._tail) is not None:
-            tail.is_pinned = not tail.is_pinned
-            self._host.show_all()
-            self._host.remark(
-                f"The tail of {tail.topic} is {'pinned below the other screens' if tail.is_pinned else 'unpinned'}."
-            )
-
-    def _stop_reading(self) -> None:
-        """Stop what the view is reading, or else the tail that runs behind it."""
-        view, tail = self._host.pages.view, self._host.state._tail
-        if "stop-reading" in view.offered_commands() | view.table_commands():
-            view.run_command("stop-reading")
-        elif tail is not None:
-            tail.stop()
-            self._host.remark(
-                f"Stopped the tail of {tail.topic}. Press {self._host.state.key('tail')} for its records."
-            )
-        self._host.show_all()
 
     async def _show_last_screen(self) -> None:
         """Switch to the screen that was shown before this one, as it was left."""

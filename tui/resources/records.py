@@ -99,7 +99,7 @@ RESOURCE_TYPE: Final = ResourceType(
         Screen("tail", "tail.view.TailView", "8", "read and search the records of a topic", ("records",),
                title="records", words=("records",), argument=Argument("[TOPIC [KEY]]", names=complete_topic_name),
                in_replay=False, choice="topics.choice.TopicChoice",
-               tab=("Records",), short="records", named=_parse_tail_location, begins_anew=True,
+               tab=("Records",), short="records", named=_parse_tail_location, begins_anew=True, resumes=True,
                keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
                "kcat, payload, headers, tombstones, filter records, filter by json field, filter by header, "
                "filter by key, search by value, query, jq, decode avro, decode protobuf, deserialize, hex, kafkacat, "

@@ -175,18 +175,12 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             f"{describe(record)}.{_gap_note(state.offsets[key], record.offset)}"
             for key, record in targets.skipped.items()
         )
+        leading = _leading_warnings(change, state)
         return PlanDraft(
             replace(change, moves=moves, stays=stays),
             request=f"OffsetCommit: {change.group}, {counted(len(moves), 'partition')}",
             undo=_NEW_GROUP_UNDO if state.is_new else _UNDO,
-            warnings=(
-                *_leading_warnings(change, state),
-                *skipped,
-                *running,
-                *stateful,
-                *warnings,
-                *targets.warnings,
-            ),
+            warnings=(*leading, *skipped, *running, *stateful, *warnings, *targets.warnings),
             facts=tuple(_plan_lines(moves, targets.ends, len(keys), unread)),
             receiver=state.coordinator_text,
         )

@@ -15,6 +15,7 @@ from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail.json_columns import JsonColumns
 from ktui.tui.views.tail.run import TailRun
 from ktui.tui.views.tail.search_lines import SearchLineFormatter
+from ktui.tui.views.view import View
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, TextRun, Tone
 
@@ -22,9 +23,11 @@ from ktui.widgets.text.cells import Line, TextRun, Tone
 class TailSummary:
     """A second view of the Records screen's tail. It shares that tail's buffer and rate limit, and reads nothing."""
 
-    def __init__(self, state: ConsoleState, decoder: Decoder, run: TailRun, stop: Callable[[], None]) -> None:
+    def __init__(
+        self, state: ConsoleState, decoder: Decoder, run: TailRun, view: View, stop: Callable[[], None]
+    ) -> None:
         self._state, self._decoder, self._run = state, decoder, run
-        self.stop = stop
+        self._view, self._stop = view, stop
         self.is_pinned = False
         self._formatter: tail_lines.TailLineFormatter | None = None
 
@@ -39,8 +42,32 @@ class TailSummary:
         has_ended = self._run._is_stopped or (snapshot is not None and snapshot.state is TailState.ENDED)
         return not has_ended and self._run.failure is None
 
+    @property
+    def is_shown(self) -> bool:
+        return self._view.is_shown
+
+    def commands(self) -> frozenset[str]:
+        """Return the names of the commands that act on the tail from any screen."""
+        return frozenset({"pin-tail", "stop-reading"} if self.is_running or self.is_pinned else ())
+
+    def run_command(self, name: str) -> str:
+        """Pin, unpin or stop the tail, and return a confirmation."""
+        if name == "stop-reading":
+            self._stop()
+            return f"Stopped the tail of {self.topic}. Press {self._state.key('tail')} for its records."
+        self.is_pinned = not self.is_pinned
+        return f"The tail of {self.topic} is {'pinned below the other screens' if self.is_pinned else 'unpinned'}."
+
+    def _key_hints(self) -> Line:
+        keys = (("tail", "open"), ("pin-tail", "unpin"), ("stop-reading", "stop"))
+        return tuple(
+            run
+            for name, label in (keys if self.is_running else keys[:2])
+            for run in (TextRun(f"  {self._state.key(name)}", Tone.KEY), TextRun(f" {label}", Tone.MUTED))
+        )
+
     def title(self) -> tuple[StatusSegment, ...]:
-        """Return the pane's title: what is tailed, how many records matched, and the tail's state."""
+        """Return the pane's title: what is tailed, how many records matched, the tail's state and its keys."""
         run, snapshot = self._run, self._run._newest
         name = TextRun(self.topic, Tone.TITLE)
         wanted = safe(tail_lines._format_filter(snapshot, run.spec.filter.text))
@@ -53,6 +80,7 @@ class TailSummary:
             StatusSegment((TextRun("masked" * is_masked, Tone.MUTED),), rank=1),
             StatusSegment((TextRun(matched if wanted else "", Tone.MUTED),), rank=3),
             StatusSegment(state if run.failure is None else (TextRun("failed", Tone.BAD),)),
+            StatusSegment(self._key_hints(), rank=2, grow_right=True),
         )
 
     def lines(self, width: int, rows: int) -> tuple[Line, ...]:

@@ -236,7 +236,7 @@ class TailView(View):
         self._run = QueryRun(self.state, spec, lambda run: self.post_message(self.Arrived(run)))
         is_pinned = self._summary is not None and self._summary.is_pinned
         self.state._tail = self._summary = TailSummary(
-            self.state, self.decoder, self._run, self._stop_from_elsewhere
+            self.state, self.decoder, self._run, self, self._stop_from_elsewhere
         )
         self._summary.is_pinned = is_pinned
         self._update_footer()
