@@ -91,7 +91,12 @@ def test_nothing_of_a_record_reaches_the_terminal_as_it_is(
         terminal.wait_gone("press a to show all", WITHIN_S)
         terminal.press("G")
         terminal.wait_for("press ^e to export all", WITHIN_S)
-        terminal.press("escape", "/")
+        # With a start of the user's choice, a filter searches the buffer instead of reading further back.
+        terminal.press("escape", ":")
+        terminal.type("from -100")
+        terminal.press("enter")
+        terminal.wait_for("5 records: last 100 per partition", WITHIN_S)
+        terminal.press("/")
         terminal.type("value*=owned")
         terminal.press("enter")
         terminal.wait_for("2 of 5 records", WITHIN_S)
