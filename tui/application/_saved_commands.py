@@ -20,6 +20,8 @@ def navigation_text(entered: ParsedCommand, topics: TopicMap) -> str | None:
     if screen is None:
         return None
     word = entered.command.aliases[0]
+    if screen.takes_no_subject and named_partition(entered.argument, topics):
+        return f"{word} {entered.argument}"
     if not entered.argument or screen.takes_no_subject:
         return word
     subject = screen.location_for(entered.argument).subject

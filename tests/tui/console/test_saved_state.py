@@ -13,8 +13,9 @@ from ktui.adapters.cluster.events import SourceName, Stamp
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import EventKind
+from ktui.adapters.timeline.milestones import with_milestones
 from ktui.tui.console._saved import store
-from ktui.tui.console._saved.history import MAX_AGE_S, Gap, join_runs
+from ktui.tui.console._saved.history import MAX_AGE_S, Gap, join_runs, with_history
 from ktui.tui.console._saved.run_file import MAX_GROUPS, Run, decode_run, encode_run
 from ktui.tui.console._saved.store import RunStore
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
@@ -180,6 +181,30 @@ def test_two_consoles_at_once_list_each_event_once(tmp_path):
     second.save(shared)
     history = join_runs(RunStore(tmp_path, "id").load(), NOW + 500)
     assert summary(history) == ["seen-by-one", "seen-by-both", "ktui was not running for 5m"]
+
+
+def test_a_change_that_only_the_shorter_of_two_runs_saw_is_kept():
+    longer = run_that_created("later", NOW, NOW + 200, created_at=NOW + 90)
+    shorter = run_that_created("earlier", NOW + 10, NOW + 100, created_at=NOW + 20)
+    assert summary(join_runs([longer, shorter], NOW + 200)) == ["earlier", "later"]
+
+
+def test_a_brokers_return_is_listed_after_the_events_during_its_outage():
+    scripted = cluster(NOW, loses_broker=True)
+    scripted.wait(60)
+    scripted.tell(scripted.topics(topic("between")))
+    scripted.wait(60)
+    scripted.tell(scripted.brokers(1, 2, 3))
+    run = decode_run(encode_run(Run(NOW, NOW + 200, True, scripted.reducer.timeline.view.stories)))
+    restored = with_history(cluster(NOW + 200).reducer.timeline.view, join_runs([run], NOW + 200))
+    kinds = [group.entry(0).kind for group in with_milestones(restored)]
+    assert kinds == [EventKind.BROKER_LEFT, EventKind.TOPIC_CREATED, EventKind.BROKER_JOINED]
+
+
+async def test_a_partitions_name_is_remembered():
+    async with started() as running:
+        await running.command("orders-3")
+        assert running.app.state._memory.commands == ["partitions orders-3"]
 
 
 def test_a_console_that_was_killed_leaves_a_gap_that_does_not_claim_why():
