@@ -153,7 +153,11 @@ def test_record_commands_and_topic_create(counted: Counted) -> None:
     assert counted.largest("Metadata") < 500
 
     counted.names.append(new_topic)
-    limits = {"DescribeConfigs": 1, "CreateTopics": 1}
+    limits = {
+        "DescribeConfigs": 1,
+        "DescribeLogDirs": 1,
+        "CreateTopics": 1,
+    }  # the log directories report cordons
     polled_until_created = frozenset({"Metadata"})
     counted.run(
         "topic", "create", new_topic, "--partitions", "1", limits=limits, uncounted=polled_until_created
