@@ -100,7 +100,8 @@ def test_columns_are_no_wider_than_what_they_hold() -> None:
     assert rows.TopicColumnWidths.from_snapshot(long).name == 70
     assert rows.TopicColumnWidths.from_snapshot(without_broker_2(small())).health == len("1 under-replicated")
     placed = lay_out(rows.columns(24, rows.TopicColumnWidths.from_snapshot(calm)), 300)
-    assert placed[-1].start == 120
+    assert placed[-1].start == 122
+    assert [column.gap for column in placed].count(2) == 2  # where a number would touch the next text
 
 
 @pytest.mark.parametrize("is_reversed", [False, True])
