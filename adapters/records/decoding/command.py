@@ -136,6 +136,7 @@ class _Child:
 
     def __init__(self, command: DecoderCommand) -> None:
         self.stderr = b""
+        self._slowest_response_s = 0.0
         # The reading end stays open here, because on macOS only that end reports how much is unread.
         self._unread, self._stdin = os.pipe()
         os.set_blocking(self._stdin, False)
@@ -168,11 +169,12 @@ class _Child:
             b"", silence_s=0
         )  # Otherwise one read could take the last request together with this one.
         self.exchange(b64encode(data), silence_s=0)
-        sent_at = time.monotonic()
         if _parse_response(self.exchange(b"\n")) != outputs[data]:
             # Either the real response is still to come, or the output varies, for example with the current time.
-            wait_s = _MIN_SURPLUS_WAIT_S + 3 * (time.monotonic() - sent_at)
+            # This line may be a log line that was already on its way, so its own delay says nothing about the wait.
+            wait_s = _MIN_SURPLUS_WAIT_S + 3 * self._slowest_response_s
             self.exchange(b"", silence_s=min(wait_s, _MAX_SURPLUS_WAIT_S))
+        self._slowest_response_s = 0.0
 
     def exchange(self, request: bytes, *, silence_s: float | None = None) -> bytearray:
         """Send bytes and read one line. All pipes are served together, so that none can fill up and block.
@@ -212,6 +214,8 @@ class _Child:
                     unsent := unsent[os.write(self._stdin, unsent[:_PIPE_BYTES]) :]
                 ):
                     selector.unregister(self._stdin)
+        if is_response_due:
+            self._slowest_response_s = max(self._slowest_response_s, time.monotonic() - started_at)
         return line
 
 

@@ -164,6 +164,14 @@ def test_equal_outputs_do_not_hide_a_log_line(
     assert all(output in (None, value.strip("xy")) for value, output in zip(values, outputs, strict=True))
 
 
+def test_a_prompt_log_line_does_not_shorten_the_wait_for_a_slow_response(profile: Profile) -> None:
+    body = "time.sleep(0.005); log(); time.sleep(0.1); print(text, flush=True)"
+    script = READ_AHEAD + LOOP.format(lines="iter(lines.get, None)", body=body)
+    outputs, failure = decode_batches(profile(script), "12")
+    assert "more than one line" in str(failure)
+    assert outputs == [None, None]
+
+
 def test_a_log_line_is_detected_after_the_output_has_varied(profile: Profile) -> None:
     body = "text == '2' and log(); time.sleep(0.03); print([int(text), number], flush=True)"
     outputs, failure = decode_batches(profile(LOOP.format(lines="sys.stdin", body=body)), "0", "1234")
