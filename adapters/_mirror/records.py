@@ -1,6 +1,6 @@
 """Decodes the records of MirrorMaker's internal topics. Each decoder returns None for a record of another format.
 
-Source: OffsetSync.java, Checkpoint.java and MirrorUtils.java of Kafka 4.3.
+Source: OffsetSync.java, Checkpoint.java, Heartbeat.java and MirrorUtils.java of Kafka 4.3.
 """
 
 from __future__ import annotations
@@ -29,6 +29,17 @@ class Checkpoint(NamedTuple):
     partition: int
     upstream: int
     downstream: int
+
+
+class Heartbeat(NamedTuple):
+    """A heartbeat. Its aliases name the flow that wrote it, which need not be the flow that copied it.
+
+    In dedicated mode, the key in `a.heartbeats` on cluster `b` is (`b`, `a`): the reverse flow wrote the record to `a`.
+    """
+
+    source: str
+    target: str
+    timestamp_ms: int
 
 
 class Position(NamedTuple):
@@ -66,6 +77,20 @@ def decode_checkpoint(key: bytes, value: bytes) -> Checkpoint | None:
     except ProtocolError:
         return None
     return checkpoint if version == 0 else None
+
+
+def decode_heartbeat(key: bytes, value: bytes) -> Heartbeat | None:
+    """Decode a record of `heartbeats` or `ALIAS.heartbeats`."""
+    keys, values = WireReader(key, is_flexible=False), WireReader(value, is_flexible=False)
+    try:
+        with decoding("Heartbeat"):
+            version = values.int16()
+            heartbeat = Heartbeat(keys.string(), keys.string(), values.int64())
+            keys.end()
+            values.end()
+    except ProtocolError:
+        return None
+    return heartbeat if version == 0 else None
 
 
 def decode_position(key: bytes, value: bytes) -> Position | None:

@@ -12,20 +12,15 @@ import pytest
 
 from ktui.adapters.sandbox.artifacts.downloads import ensure_jars
 from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.locked_jars import LockedJar, locked_jars
+from ktui.adapters.sandbox.locked_jars import locked_jars
 from tests.integration.test_tail_command import ROOT, run
+from tests.support.programs.kafka_java import STREAMS
 
 pytestmark = [
     pytest.mark.integration,
     pytest.mark.matrix,
     pytest.mark.skipif(shutil.which("javac") is None, reason="needs a JDK"),
 ]
-STREAMS: Final = LockedJar(
-    "org.apache.kafka",
-    "kafka-streams",
-    "4.3.0",
-    "aa3a70c72cb04c72eabcf6d04762c3a3ca8522e93654eca9180e7877172433c4",
-)
 ORDER: Final = (
     '{"total":-12345678901234567.80,"at":"2026-09-21T14:14:00.123Z",'
     '"day":"1970-01-02","clock":"01:02:03.004"}'

@@ -4,26 +4,26 @@ from __future__ import annotations
 
 import json
 import shutil
-import subprocess
 from collections.abc import Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 import pytest
-from confluent_kafka import Consumer, KafkaException, TopicPartition
+from confluent_kafka import TopicPartition
 
-from ktui.adapters.sandbox.artifacts.downloads import ensure_jars
-from ktui.adapters.sandbox.cluster import Sandbox
-from ktui.adapters.sandbox.locked_jars import LockedJar, locked_jars
-from ktui.adapters.sandbox.properties import properties_text
-from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
 from tests.integration.real import ROOT, Real
-from tests.integration.test_tail_formats import STREAMS
-from tests.integration.test_topic_review import findings
 from tests.support.clients.independent import wait_until
+from tests.support.clusters.mirror_maker import (
+    consumer_of,
+    mirror_maker,
+    one_broker,
+    try_commit,
+    wait_for_offset,
+)
 from tests.support.patience import SERVER_PATIENCE_S
+from tests.support.programs.kafka_java import java
 
 pytestmark = [
     pytest.mark.integration,
@@ -33,98 +33,15 @@ pytestmark = [
     pytest.mark.skipif(shutil.which("javac") is None, reason="needs a JDK"),
 ]
 
-MIRROR_JARS: Final = (
-    LockedJar(
-        "org.apache.kafka",
-        "connect-mirror",
-        "4.3.0",
-        "c70ac2dec48e0d324c038d1926096f825c095dc124940f319d7f32553ed80b5a",
-    ),
-    LockedJar(
-        "org.apache.kafka",
-        "connect-mirror-client",
-        "4.3.0",
-        "3606c56187241d5c4f98a73d3e91df57ad3887e7925252bcdb7f0909bde203d6",
-    ),
-    LockedJar(
-        "net.sourceforge.argparse4j",
-        "argparse4j",
-        "0.7.0",
-        "65ceb669d88f63306c680f8088bbf765bbca72d288a61a03703000076c3d3f56",
-    ),
-)
-MIRROR_CONFIG: Final = {
-    "clusters": "a,b",
-    "a->b.enabled": "true",
-    "a->b.topics": "orders,events",
-    "replication.factor": "1",
-    **{f"{name}.topic.replication.factor": "1" for name in ("checkpoints", "heartbeats", "offset-syncs")},
-    **{f"{name}.storage.replication.factor": "1" for name in ("offset", "status", "config")},
-    **{f"{name}.storage.partitions": "1" for name in ("offset", "status")},
-    **{f"{alias}.offset.flush.interval.ms": "1000" for alias in "ab"},
-    **{
-        f"{name}.interval.seconds": "1"
-        for name in ("refresh.groups", "emit.checkpoints", "sync.group.offsets")
-    },
-    "sync.group.offsets.enabled": "true",
-    "plugin.discovery": "service_load",
+QUICK_STREAMS_SESSIONS: Final = {
+    "group.streams.heartbeat.interval.ms": "1000",
+    "group.streams.min.heartbeat.interval.ms": "1000",
+    "group.streams.session.timeout.ms": "10000",
+    "group.streams.min.session.timeout.ms": "10000",
 }
 PROTOCOLS: Final = ("streams", "classic")
 RECORDS: Final = 1_000
 UNCOPIED: Final = 100
-
-
-@contextmanager
-def one_broker(factory: pytest.TempPathFactory) -> Iterator[Real]:
-    properties = {
-        "broker.session.timeout.ms": "30000",
-        "group.streams.heartbeat.interval.ms": "1000",
-        "group.streams.min.heartbeat.interval.ms": "1000",
-        "group.streams.session.timeout.ms": "10000",
-        "group.streams.min.session.timeout.ms": "10000",
-    }
-    spec = SandboxSpec(SandboxMode.KRAFT, factory.mktemp("kafka"), 1, 1, properties, is_combined=True)
-    sandbox = Sandbox(spec, is_guarded=True)
-    try:
-        sandbox.up()
-        yield Real.of(sandbox, factory.mktemp("state"))
-    finally:
-        sandbox.down(deletes_data=True, at_once=True)
-
-
-@contextmanager
-def java(directory: Path, *arguments: str) -> Iterator[None]:
-    jars = ensure_jars([*locked_jars("connect-4.3.0"), STREAMS, *MIRROR_JARS], "Kafka tools", lambda _: None)
-    command = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", ":".join(map(str, jars)), *arguments]
-    with (
-        (directory / "java.log").open("wb") as log,
-        subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log) as process,
-    ):
-        try:
-            yield
-        finally:
-            process.kill()
-
-
-def consumer_of(real: Real, group: str) -> closing[Consumer]:
-    return closing(Consumer({"bootstrap.servers": real.cluster.bootstrap_servers, "group.id": group}))
-
-
-def committed(real: Real, group: str, topic: str) -> int | None:
-    """Return the group's offset on partition 0, or None while its coordinator is not ready."""
-    with consumer_of(real, group) as consumer, suppress(KafkaException):
-        return int(consumer.committed([TopicPartition(topic, 0)], SERVER_PATIENCE_S)[0].offset)
-    return None
-
-
-def try_commit(real: Real, group: str, topic: str, offset: int) -> bool:
-    with consumer_of(real, group) as consumer, suppress(KafkaException):
-        consumer.commit(offsets=[TopicPartition(topic, 0, offset)], asynchronous=False)
-    return committed(real, group, topic) == offset
-
-
-def wait_for_offset(real: Real, group: str, topic: str, offset: int) -> None:
-    wait_until(lambda: committed(real, group, topic) == offset, SERVER_PATIENCE_S, f"{group} is at {offset}")
 
 
 def plan(real: Real, command: str) -> str:
@@ -142,7 +59,7 @@ def users(real: Real, topic: str) -> set[tuple[str, str, str | None, bool]]:
 
 @pytest.fixture(scope="module")
 def source(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Real]:
-    with one_broker(tmp_path_factory) as real:
+    with one_broker(tmp_path_factory, properties=QUICK_STREAMS_SESSIONS) as real:
         yield real
 
 
@@ -155,12 +72,7 @@ def target(source: Real, tmp_path_factory: pytest.TempPathFactory) -> Iterator[R
     wait_until(lambda: try_commit(source, "billing", "orders", RECORDS), SERVER_PATIENCE_S, "billing commits")
     directory = tmp_path_factory.mktemp("mirror")
     with one_broker(tmp_path_factory) as real:
-        servers = {
-            "a.bootstrap.servers": source.cluster.bootstrap_servers,
-            "b.bootstrap.servers": real.cluster.bootstrap_servers,
-        }
-        (config := directory / "mm2.properties").write_text(properties_text(MIRROR_CONFIG | servers))
-        with java(directory, "org.apache.kafka.connect.mirror.MirrorMaker", str(config)):
+        with mirror_maker(source, real, directory, "orders,events"):
             wait_for_offset(real, "billing", "a.orders", RECORDS)
             wait_until(lambda: real.bounds("a.events")[1] == RECORDS, SERVER_PATIENCE_S, "events is copied")
             # MirrorMaker undoes a rewind, as the warning for a reset claims.
@@ -256,7 +168,7 @@ def test_the_review_suggests_deleting_neither_a_mirrored_topic_nor_its_copy(
 ) -> None:
     for real, topic in ((source, "events"), (target, "a.events")):
         review = json.loads(real.done("topic", "review", topic, "--idle", "1s", "--json"))
-        idle = findings(review, topic)["idle"]
+        (idle,) = (finding for finding in review["findings"] if finding["kind"] == "idle")
         assert idle["command"] is None
         assert "used by MirrorMaker" in json.dumps(idle)
 
