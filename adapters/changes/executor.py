@@ -8,12 +8,12 @@ import copy
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import field, replace
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 from ktui.adapters.changes._user_sources import shared_user_sources
 from ktui.adapters.changes.admin import AdminClient, ClusterInfo, TopicDefaults
 from ktui.adapters.changes.audit import AuditIntent, AuditLog, default_audit_path, default_state_folder
-from ktui.adapters.changes.change import Change, ChangeSubject
+from ktui.adapters.changes.change import Change, ChangeSubject, DocumentedChange
 from ktui.adapters.changes.evidence import evaluate_evidence, with_message
 from ktui.adapters.changes.guard import (
     ChangeGuard,
@@ -25,7 +25,7 @@ from ktui.adapters.changes.guard import (
     wrong_cluster_refusal,
 )
 from ktui.adapters.changes.lock import WriteLock
-from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext, ReportProgress
+from ktui.adapters.changes.operation import ApplyContext, PlanContext, ReportProgress
 from ktui.adapters.changes.optional_reads import optional_reads_timeout
 from ktui.adapters.changes.permissions import missing_permissions
 from ktui.adapters.changes.plan import ChangeOutcome, ChangePlan, ChangeProgress, ChangeStage, PlanDraft
@@ -155,7 +155,7 @@ class ChangeExecutor:
             ):
                 draft = await operation.plan(context, change)
         except AuthorizationError as error:
-            raise _with_required_permissions(error, operation) from None
+            raise _with_required_permissions(error, operation._documented_change(change)) from None
         needs = operation.required_permissions(draft.change)
         with optional_reads_timeout(self._target.timeout_s):
             missing = await missing_permissions(self.admin, needs, operation.not_done_text(draft.change))
@@ -450,13 +450,12 @@ def _guarded_change(change: Change, cluster_id: str | None, *, is_internal: bool
     )
 
 
-def _with_required_permissions(error: AuthorizationError, operation: Operation[Any]) -> AdapterError:
+def _with_required_permissions(error: AuthorizationError, use: DocumentedChange) -> AdapterError:
     """Return the error with all permissions that the operation requires added to its message.
 
     The first missing permission is often implied by the required ones, and the user should only have to request
     them once.
     """
-    use = operation.documented_changes[0]
     if not use.rights:
         return error
     permissions = " and ".join(grant.text for grant in use.rights)

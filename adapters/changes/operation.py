@@ -243,12 +243,17 @@ class Operation(ABC, Generic[C]):
         resources = self.resources(change)
         grants = (
             grant
-            for grant in self.documented_changes[0].rights
+            for grant in self._documented_change(change).rights
             if grant.operation is not AclOperation.DESCRIBE
         )
         return tuple(
             need for grant in grants for need in grant.requirements_for(resources.get(grant.kind, ()))
         )
+
+    def _documented_change(self, change: C) -> DocumentedChange:
+        """Return the documented use that the change is an instance of."""
+        del change
+        return self.documented_changes[0]
 
     def resources(self, change: C) -> Mapping[SubjectKind, Collection[str]]:
         """Return the names of the resources on which permissions are required, by resource type."""

@@ -158,6 +158,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "broker log levels": seen_in("root", "broker", "log-level", "1"),
     "consumer groups": seen_in(GROUP, "group", "list"),
     "a group's members and lag": seen_in(TOPIC, "group", "describe", GROUP),
+    "group configs": seen_in("session.timeout.ms", "config", "get", "--group", GROUP, "--all"),
     "the causes of consumer lag": seen_in("The group is not lagging", "group", "why", GROUP),
     "group history, from `__consumer_offsets`": seen_in("history starts", "group", "history", GROUP),
     "a topic's producers": seen_in("", "topic", "producers", TOPIC),
@@ -197,7 +198,7 @@ def test_every_row_has_a_probe() -> None:
 
 @pytest.mark.parametrize("use", probed(), ids=lambda use: use.what)
 def test_what_is_seen_needs_the_right_of_its_row(guest: Guest, use: DataAccess) -> None:
-    if "KRaft" in use.what and guest.secured.mode is SandboxMode.ZOOKEEPER:
+    if ("KRaft" in use.what or use.what == "group configs") and guest.secured.mode is SandboxMode.ZOOKEEPER:
         pytest.skip(NEVER)
     guest.rights.set(())
     output = PROBES[use.what](guest)
@@ -205,7 +206,7 @@ def test_what_is_seen_needs_the_right_of_its_row(guest: Guest, use: DataAccess) 
     if use.what in WITHOUT_WORDS:
         assert "may" in output or "not authorized" in output or "needs Describe on Topic" in output
     else:
-        right = use.needs[0].text.replace("on Topic", "on topic")
+        right = use.needs[0].text.replace("on Topic", "on topic").replace("on Group", "on group")
         assert right in output or "needs Describe on topic " in output, output
     guest.rights.set(use.needs)
     assert PROBES[use.what](guest) is None
@@ -258,6 +259,8 @@ def words_of(name: str, use: DocumentedChange, spare: str) -> tuple[tuple[str, .
     """A command that makes such a change, on a topic or a group that may be spared, and what is typed."""
     if use.commands == ("config set --broker",):
         return ("config", "set", "--broker", "1", "log.cleaner.backoff.ms=15000"), ""
+    if "config set --group" in use.commands:
+        return ("config", "set", "--group", GROUP, "consumer.session.timeout.ms=50000"), ""
     words: dict[str, tuple[str, ...]] = {
         "create-topic": ("topic", "create", "made", "--partitions", "1", "--replication-factor", "1"),
         "delete-topic": ("topic", "delete", spare, "--confirm", spare),
@@ -298,6 +301,8 @@ CHANGED: Final = [
 def test_a_change_needs_the_right_of_its_row(guest: Guest, name: str, use: DocumentedChange) -> None:
     """Whoever sees everything is told which right is missing; with that one it is done."""
     secured = guest.secured
+    if "group configs" in use.what and secured.mode is SandboxMode.ZOOKEEPER:
+        pytest.skip(NEVER)
     spare = use.what.replace(" ", "-")
     secured.client.create(spare, 2, 1)
     write(secured, spare)

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.acls.model import ResourceKind
 from ktui.tui.actions.required_permissions import (
+    _CONFIGS_OF_GROUP,
     CONFIGS_OF_CLUSTER,
     CONFIGS_OF_TOPIC,
     DESCRIBE_CLUSTER,
@@ -65,6 +66,7 @@ MONITORING_PERMISSIONS: Final = (
     DESCRIBE_TOPIC,
     CONFIGS_OF_TOPIC,
     DESCRIBE_GROUP,
+    _CONFIGS_OF_GROUP,
     DESCRIBE_CLUSTER,
     CONFIGS_OF_CLUSTER,
 )

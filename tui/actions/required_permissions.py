@@ -54,6 +54,7 @@ DESCRIBE_GROUP: Final = RequiredPermission(AclOperation.DESCRIBE, _GROUP)
 DESCRIBE_CLUSTER: Final = RequiredPermission(AclOperation.DESCRIBE, _CLUSTER)
 CONFIGS_OF_TOPIC: Final = RequiredPermission(AclOperation.DESCRIBE_CONFIGS, _TOPIC)
 CONFIGS_OF_CLUSTER: Final = RequiredPermission(AclOperation.DESCRIBE_CONFIGS, _CLUSTER)
+_CONFIGS_OF_GROUP: Final = RequiredPermission(AclOperation.DESCRIBE_CONFIGS, _GROUP)
 READ_TOPIC: Final = RequiredPermission(AclOperation.READ, _TOPIC)
 SCREEN_NAMES_PERMISSION: Final = "the screen names the missing permission"
 FOLLOW_LOG: Final = RequiredPermission(AclOperation.CLUSTER_ACTION, _CLUSTER)

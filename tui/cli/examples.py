@@ -179,6 +179,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "config set": (
         "ktui config set retention.ms=7d --topic orders -p dev",
         "ktui config set log.cleaner.threads=2 --broker-defaults -p dev",
+        "ktui config set share.auto.offset.reset=earliest --group workers -p dev",
     ),
     "config delete": ("ktui config delete retention.ms --topic orders -p dev",),
     "connector list": ("ktui connector list --kafka-connect http://connect:8083",),

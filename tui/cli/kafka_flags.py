@@ -113,6 +113,7 @@ _ACTIONS: Final = frozenset({"list", "describe", "create", "alter", "delete", "d
 """The subcommands that Kafka's tools select with a flag of the same name."""
 _ENTITY_OPTIONS: Final = {
     "topics": "--topic", "brokers": "--broker", "users": "--user", "clients": "--client", "ips": "--ip",
+    "groups": "--group",
 }  # fmt: skip
 _ENTITY_RULES: Final = {
     "--entity-type": _renamed("--entity-type"),
@@ -220,8 +221,9 @@ def _resolve_entities(
         flag = _ENTITY_OPTIONS.get(kind, "")
         if flag not in options:
             raise click.UsageError(
-                f"--entity-type {kind} does not apply to this command. Use 'ktui config' for topics and brokers, "
-                "'ktui quota' for the quotas of users, clients and ips, and 'ktui user' for SCRAM credentials.",
+                f"--entity-type {kind} does not apply to this command. Use 'ktui config' for topics, brokers and "
+                "groups, 'ktui quota' for the quotas of users, clients and ips, and 'ktui user' for SCRAM "
+                "credentials.",
                 context,
             )
         if name is None and f"{flag}-defaults" not in options:

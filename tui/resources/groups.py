@@ -63,6 +63,7 @@ def _has_group_data(state: ClusterState) -> bool:
 def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to view groups, their lag, its causes and their history."""
     from ktui.tui.actions.required_permissions import (
+        _CONFIGS_OF_GROUP,
         DESCRIBE_CLUSTER,
         DESCRIBE_GROUP,
         DESCRIBE_TOPIC,
@@ -77,6 +78,8 @@ def _read_access() -> tuple[DataAccess, ...]:
         DataAccess("a group's members and lag", (DESCRIBE_GROUP, DESCRIBE_TOPIC), "lag", ("group describe",),
              without=f"{SCREEN_NAMES_PERMISSION}. Without Read on Topic, time lag is `?` until ktui has observed the "
              "partition for long enough"),
+        DataAccess("group configs", (_CONFIGS_OF_GROUP,), "group-configs", ("config get --group",),
+             without=SCREEN_NAMES_PERMISSION),
         DataAccess("the causes of consumer lag", (DESCRIBE_GROUP, READ_TOPIC), "causes", ("group why",),
              without="the diagnosis lists what is unknown. Without Read on `__consumer_offsets`, it takes longer"),
         DataAccess("group history, from `__consumer_offsets`", (READ_TOPIC,), "past", ("group history",),
@@ -97,8 +100,8 @@ RESOURCE_TYPE: Final = ResourceType(
                is_recorded=_has_group_data,
                keywords="consumer lag, consumer groups, consumers, cg, backlog, time lag, lagging, behind, offsets, "
                "share groups, streams groups, subscribers, group state, empty groups, inactive groups, catch-up time"),
-        Screen("group", "groups.group_view.GroupView", "", "show a group's offsets, lag and members", ("lag",),
-               argument=GROUP, under="groups", is_recorded=_has_group_data,
+        Screen("group", "groups.group_view.GroupView", "", "show a group's offsets, lag and members",
+               ("lag", "group-configs"), argument=GROUP, under="groups", is_recorded=_has_group_data,
                keywords="describe group, describe consumer group, members, committed offsets, partition assignment, "
                "coordinator, consumer offsets, current offset, lag per partition, assigned partitions, consumer host, "
                "client id"),

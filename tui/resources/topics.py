@@ -171,10 +171,10 @@ RESOURCE_TYPE: Final = ResourceType(
                       keywords="top, top topics, hot topics, most active"),
         _sort_command("stopped", "list topics whose traffic just stopped", keywords="no traffic, silent topics"),
         _sort_command("began", "list topics whose traffic just started", word="started", keywords="new traffic"),
-        Command("describe", "d", "configs", "show the configs of the topic or broker", HelpGroup.MOVING,
+        Command("describe", "d", "configs", "show the configs of the topic, broker or group", HelpGroup.MOVING,
                 aliases=("describe",), is_local=True, where=_SELECT,
                 keywords="config, configuration, settings, properties, overrides, topic config, broker config, "
-                "retention, describe configs"),
+                "retention, describe configs, group config"),
         Command("hot-keys", "", "hot keys", "sample the topic's most frequent keys and record sizes",
                 HelpGroup.MOVING, aliases=("hot-keys",), destination=_keys_location, needs_topic=True, in_replay=False,
                 where=_SELECT,
@@ -218,7 +218,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 is_local=True, is_for_one=True, where=_SELECT,
                 keywords="increase partitions, more partitions, change partition count, repartition, scale topic, "
                 "increase partition count, expand topic"),
-        Command("edit-config", "e", "edit", "change a topic or broker config", HelpGroup.CHANGING,
+        Command("edit-config", "e", "edit", "change a topic, broker or group config", HelpGroup.CHANGING,
                 aliases=("edit-config", "config"), argument=TOPIC, operation="alter-config",
                 accepts_marked_configs=True,
                 opens="views.topics.changes.edit_config", is_local=True, where=_SELECT,
@@ -226,7 +226,7 @@ RESOURCE_TYPE: Final = ResourceType(
                 "ttl, cleanup.policy, compaction, compression, min.insync.replicas, min isr, max.message.bytes, "
                 "segment size, dynamic config, unclean.leader.election.enable, change retention, increase retention, "
                 "decrease retention, retention period, enable compaction, max record size, record too large, "
-                "remove override, reset config", accepts_marks=True),
+                "remove override, reset config, share.auto.offset.reset", accepts_marks=True),
         Command("delete-records", "", "delete records", "delete records before an offset or a time",
                 HelpGroup.CHANGING, aliases=("delete-records",), argument=TOPIC, operation="delete-records",
                 is_local=True, is_for_one=True, where=_SELECT,

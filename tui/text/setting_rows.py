@@ -1,4 +1,4 @@
-"""Builds table rows for a topic's configs, with the topic's own overrides first."""
+"""Builds table rows for the configs of a topic or group, with its own overrides first."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ COLUMNS: Final = (
     ColumnSpec("source", "SOURCE", 22, min_width=17),
 )
 TOPIC: Final = "topic"
+_OVERRIDE_SOURCES: Final = frozenset({TOPIC, "group"})
 HIDDEN: Final = "***"
 EMPTY: Final = "(empty)"
 NOT_SET: Final = "(not set)"
@@ -31,22 +32,22 @@ SOURCE_LABELS: Final = {
     "broker-default": "cluster default",
     "static": "server.properties",
     "default": "default",
-    "group": "group",
+    "group": "this group",
     "unknown": UNKNOWN,
 }
 """The label for each config source, which is the place where the value was set."""
 
 
 def config_rows(values: Iterable[ConfigValue], matches: Callable[[str], bool]) -> list[Row]:
-    """Return table rows for the configs whose names match, with topic overrides first and then sorted by name."""
+    """Return table rows for the configs whose names match, with overrides first and then sorted by name."""
     shown = (value for value in values if matches(value.name))
-    ordered = sorted(shown, key=lambda value: (value.source != TOPIC, value.name))
+    ordered = sorted(shown, key=lambda value: (value.source not in _OVERRIDE_SOURCES, value.name))
     return [_config_row(value) for value in ordered]
 
 
 def _config_row(value: ConfigValue) -> Row:
-    """Build the row for one config, muted unless it is a topic override."""
-    is_override = value.source == TOPIC
+    """Build the row for one config, muted unless it is an override."""
+    is_override = value.source in _OVERRIDE_SOURCES
     tone = Tone.NORMAL if is_override else Tone.MUTED
     source = SOURCE_LABELS.get(str(value.source), str(value.source))
     cells = (

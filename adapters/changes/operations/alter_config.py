@@ -1,4 +1,4 @@
-"""Sets and deletes individual configs of a topic, a broker or all brokers, leaving other configs untouched."""
+"""Sets and deletes individual configs of a topic, a group, a broker or all brokers, leaving other configs untouched."""
 
 from __future__ import annotations
 
@@ -18,9 +18,11 @@ from ktui.adapters.changes.change import (
     DocumentedChange,
     PermissionRequirement,
     PermissionTemplate,
+    ResourcePermission,
     SubjectKind,
 )
 from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.groups._config_warnings import group_config_warnings
 from ktui.adapters.changes.inherited_configs import BUILT_IN_DEFAULTS, read_inherited
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
@@ -62,7 +64,7 @@ _NormalizedValue = tuple[str | Decimal, ...] | None
 
 @frozen
 class AlterConfig(Change):
-    """A request to change the configs of one topic, one broker or all brokers.
+    """A request to change the configs of one topic, one group, one broker or all brokers.
 
     `sets` maps keys to their new values. `deletes` lists the keys that revert to their inherited values.
     """
@@ -96,6 +98,11 @@ class AlterConfigOperation(Operation[AlterConfig]):
             "config set --broker",
             PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
         ),
+        DocumentedChange(
+            "change group configs",
+            "config set --group, config delete --group",
+            PermissionTemplate(AclOperation.ALTER_CONFIGS, SubjectKind.GROUP),
+        ),
     )
     done = "changed"
 
@@ -115,9 +122,13 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
     def required_permissions(self, change: AlterConfig) -> tuple[PermissionRequirement, ...]:
         """Return the AlterConfigs permission required on the topic, or on the cluster for broker configs."""
-        topic_use, broker_use = self.documented_changes
-        use = topic_use if change.owner.kind is ConfigResourceType.TOPIC else broker_use
-        return use.rights[0].requirements_for((change.owner.name,))
+        if change.owner.kind is ConfigResourceType.GROUP:
+            return ()  # Not every release lists AlterConfigs among a group's authorized operations.
+        return self._documented_change(change).rights[0].requirements_for((change.owner.name,))
+
+    def _documented_change(self, change: AlterConfig) -> DocumentedChange:
+        kinds = (ConfigResourceType.TOPIC, ConfigResourceType.BROKER, ConfigResourceType.GROUP)
+        return self.documented_changes[kinds.index(change.owner.kind)]
 
     def confirmation(self, change: AlterConfig) -> Confirmation:
         return PROMPTED_YES if change.endangers_remote_records else YES
@@ -186,9 +197,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         factor = min((len(partition.replicas) for partition in topic.partitions), default=0)
     reverted = () if owner.name == ALL_BROKERS else change.deletes
     # The synonyms, which hold the inherited values, come with the documentation.
-    current = unknown_to_none(
-        await best_effort(read_configs(context.admin, owner, with_documentation=bool(reverted)))
-    )
+    current = await _read_current(context.admin, owner, with_documentation=bool(reverted))
     known = current or {}
     secret = frozenset(key for key, value in known.items() if value.is_sensitive)
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
@@ -198,6 +207,7 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
     risks = _find_risks(change, known)
     is_index = owner.name == REMOTE_METADATA_TOPIC
     endangers = any(risk.key == REMOTE_STORAGE or (is_index and risk.removes_records) for risk in risks)
+    is_group = owner.kind is ConfigResourceType.GROUP
     draft = PlanDraft(
         replace(change, endangers_remote_records=endangers),
         request=f"IncrementalAlterConfigs: {owner.text}, {describe_config_change(change)}",
@@ -206,11 +216,25 @@ async def plan_with_undo(context: PlanContext, change: AlterConfig) -> tuple[Pla
         warnings=(
             *_min_isr_warnings(context, change, inherited, factor),
             *_plan_warnings(change, current, risks, context.target.protected_topics),
+            *(await group_config_warnings(context.admin, owner.name, change.sets) if is_group else ()),
         ),
         receiver=owner.text if owner.subject.kind is SubjectKind.BROKER else None,
         impact=impact,
     )
     return draft, _inverse_change(change, current)
+
+
+async def _read_current(
+    admin: AdminClient, owner: ConfigOwner, *, with_documentation: bool
+) -> Mapping[str, ConfigValue] | None:
+    """Return the current configs, or None if they are unknown.
+
+    A group's configs must be readable, because only that shows that the cluster supports them.
+    """
+    reading = read_configs(admin, owner, with_documentation=with_documentation)
+    if owner.kind is ConfigResourceType.GROUP:
+        return await reading
+    return unknown_to_none(await best_effort(reading))
 
 
 def config_command_args(owners: Sequence[str], change: AlterConfig) -> tuple[str, ...]:
@@ -281,13 +305,13 @@ async def _read_overrides(
 
 
 def _check_keys_are_writable(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> None:
-    """Raise RequestError if a key is read-only or is not a valid topic config."""
+    """Raise RequestError if a key is read-only or is not a valid topic or group config."""
     if not current:
         return
     for key in (*change.sets, *change.deletes):
         value = current.get(key)
-        if value is None and change.owner.kind is ConfigResourceType.TOPIC:
-            raise _invalid_config_error(change, f"{key} is not a topic config")
+        if value is None and change.owner.kind is not ConfigResourceType.BROKER:
+            raise _invalid_config_error(change, f"{key} is not a {change.owner.subject.kind.value} config")
         if value is not None and value.is_read_only and not _is_dynamic(value):
             raise _invalid_config_error(
                 change, f"{key} is read-only. Set it in the broker's properties file and restart the broker"
@@ -317,9 +341,10 @@ def alter_config_error(change: AlterConfig, answer: ChangeResult) -> RequestErro
         if answer.code == ErrorCode.INVALID_CONFIG
         else None
     )
-    is_topic = change.owner.subject.kind is SubjectKind.TOPIC
-    needs = f"AlterConfigs on {f'topic {change.owner.name}' if is_topic else 'Cluster'}"
-    return refusal_error(answer, prefix, message, needs=needs)
+    owner = change.owner
+    kind = SubjectKind.CLUSTER if owner.kind is ConfigResourceType.BROKER else owner.subject.kind
+    needs = ResourcePermission(AclOperation.ALTER_CONFIGS, kind, owner.name)
+    return refusal_error(answer, prefix, message, needs=needs.text)
 
 
 def _diff_lines(

@@ -61,7 +61,7 @@ class AlterConfigs(Change):
 def build_config_change(
     owners: Sequence[ConfigOwner], sets: Mapping[str, str], deletes: tuple[str, ...] = ()
 ) -> AlterConfig | AlterConfigs:
-    """Return an `AlterConfig` for a single topic or broker, or an `AlterConfigs` for several topics."""
+    """Return an `AlterConfig` for a single resource, or an `AlterConfigs` for several topics."""
     changes = tuple(AlterConfig(owner, sets, deletes) for owner in owners)
     return changes[0] if len(changes) == 1 else AlterConfigs(changes)
 
@@ -84,7 +84,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     supports_validation = True
 
     def build_change(self, values: Values) -> AlterConfig | AlterConfigs:  # type: ignore[override]
-        """Build the change from field values. A single topic or broker gives an `AlterConfig`."""
+        """Build the change from field values. A single resource gives an `AlterConfig`."""
         return build_config_change(
             config_owners_from_field(*values["whose"]), parse_configs(values["sets"]), values["deletes"]
         )

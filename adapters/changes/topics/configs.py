@@ -1,4 +1,4 @@
-"""Reads and formats the configs of a topic, a broker or the cluster-wide broker defaults."""
+"""Reads and formats the configs of a topic, a group, a broker or the cluster-wide broker defaults."""
 
 from __future__ import annotations
 
@@ -14,10 +14,11 @@ from ktui.adapters.changes.change import ChangeSubject, SubjectKind
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests._group_configs import describe_group_configs
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
-from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.common.errors import ConfigError, NoResponseError
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.fields import Field, OneOf, parse_whole_number, split_lines
 from ktui.aliases import method_aliases
@@ -35,7 +36,7 @@ _SECRET_KEY_PATTERN: Final = re.compile(
 @method_aliases(words="option_args")
 @frozen
 class ConfigOwner:
-    """A resource that has configs: a topic, one broker, or the defaults for all brokers."""
+    """A resource that has configs: a topic, a group, one broker, or the defaults for all brokers."""
 
     kind: ConfigResourceType
     name: str
@@ -44,6 +45,13 @@ class ConfigOwner:
     def topic(name: str) -> ConfigOwner:
         """Create the owner for a topic's configs."""
         return ConfigOwner(ConfigResourceType.TOPIC, name)
+
+    @staticmethod
+    def group(name: str) -> ConfigOwner:
+        """Create the owner for a group's configs. Raises ConfigError if the name is empty."""
+        if not name:
+            raise ConfigError("Specify a group name.")
+        return ConfigOwner(ConfigResourceType.GROUP, name)
 
     @staticmethod
     def broker(broker_id: int) -> ConfigOwner:
@@ -60,6 +68,8 @@ class ConfigOwner:
         """Return this resource as the subject of a change."""
         if self.kind is ConfigResourceType.TOPIC:
             return ChangeSubject.topics(self.name)
+        if self.kind is ConfigResourceType.GROUP:
+            return ChangeSubject(SubjectKind.GROUP, (self.name,))
         return (
             ChangeSubject(SubjectKind.CLUSTER)
             if self.name == ALL_BROKERS
@@ -71,6 +81,8 @@ class ConfigOwner:
         """Return a short description, such as `orders`, `broker 3` or `all brokers`."""
         if self.kind is ConfigResourceType.TOPIC:
             return self.name
+        if self.kind is ConfigResourceType.GROUP:
+            return f"group {self.name}"
         return f"broker {self.name}" if self.name != ALL_BROKERS else "all brokers"
 
     @property
@@ -84,6 +96,8 @@ class ConfigOwner:
         """Return the options that select this resource, for both ktui and kafka-configs."""
         if self.kind is ConfigResourceType.TOPIC:
             return ("--topic", self.name)
+        if self.kind is ConfigResourceType.GROUP:
+            return ("--group", self.name)
         return ("--broker", self.name) if self.name != ALL_BROKERS else ("--broker-defaults",)
 
     @property
@@ -91,6 +105,8 @@ class ConfigOwner:
         """Return the config source that brokers report for values set directly on this resource."""
         if self.kind is ConfigResourceType.TOPIC:
             return ConfigSource.TOPIC
+        if self.kind is ConfigResourceType.GROUP:
+            return ConfigSource.GROUP
         return ConfigSource.BROKER_DEFAULT if self.name == ALL_BROKERS else ConfigSource.BROKER
 
 
@@ -111,12 +127,16 @@ SETTING_FIELDS: Final = (
               read=lambda text, now: parse_whole_number(text.removeprefix("+"), now)),
         Field("broker_defaults", "all brokers", "Change the cluster-wide broker defaults.", option="--broker-defaults",
               is_flag=True),
+        Field("group", "a group", "Change the configs of this group (Kafka 4.0 or later).", option="--group",
+              metavar="GROUP", value_label="Group"),
     )),
 )  # fmt: skip
 
 
 def config_owners_from_field(way: str, value: Any) -> tuple[ConfigOwner, ...]:
-    """Return the resources that the `whose` field selects: several topics, one broker or all brokers."""
+    """Return the resources that the `whose` field selects: several topics, a group, one broker or all brokers."""
+    if way == "group":
+        return (ConfigOwner.group(value),)
     if way == "topic":
         return tuple(map(ConfigOwner.topic, dict.fromkeys(value)))
     return (ConfigOwner.broker(value) if way == "broker" else ConfigOwner.all_brokers(),)
@@ -137,6 +157,9 @@ async def read_configs(
                 link, owner.name, include_documentation=with_documentation
             ),
         )
+    if owner.kind is ConfigResourceType.GROUP:
+        describe = partial(describe_group_configs, name=owner.name, include_documentation=with_documentation)
+        return await admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe)
 
     async def ask(link: Link, broker: int | None) -> Mapping[str, ConfigValue]:
         return await describe_broker_configs(link, broker, include_documentation=with_documentation)

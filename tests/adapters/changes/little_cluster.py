@@ -9,6 +9,7 @@ from typing import Any
 from uuid import UUID
 
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.config_values import ConfigResourceType
 from ktui.adapters.client.types import TopicDescription
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -30,6 +31,8 @@ class LittleCluster:
     topics: dict[str, Values] = field(default_factory=lambda: {"orders": {"retention.ms": "1000"}})
     brokers: dict[str, Values] = field(default_factory=dict)
     """By id; the empty one is for all."""
+    groups: dict[str, Values] | None = field(default_factory=dict)
+    """The overrides of each group, or None if the brokers are too old for group configs."""
     moving: dict[tuple[str, int], tuple[tuple[int, ...], tuple[int, ...]]] = field(default_factory=dict)
     """Adding and removing."""
     looks: int = 0
@@ -88,11 +91,23 @@ class LittleCluster:
     def _describe_configs(self, request: Any) -> Mapping[str, Any]:
         return {"results": [self._described(one) for one in request.resources]}
 
+    def _overrides(self, kind: int) -> dict[str, Values]:
+        if kind == ConfigResourceType.GROUP:
+            assert self.groups is not None
+            return self.groups
+        return self.topics if kind == ConfigResourceType.TOPIC else self.brokers
+
     def _described(self, asked: Any) -> Mapping[str, Any]:
         is_topic = asked.resource_type == ConfigResourceType.TOPIC
-        own = (self.topics if is_topic else self.brokers).get(asked.resource_name, {})
+        is_group = asked.resource_type == ConfigResourceType.GROUP
+        if is_group and self.groups is None:
+            return {"resource_name": asked.resource_name, "error_code": ErrorCode.INVALID_REQUEST}
+        own = self._overrides(asked.resource_type).get(asked.resource_name, {})
         entries = {name: (value, 1 if is_topic else 2) for name, value in own.items()}
-        if not is_topic and not asked.resource_name:
+        if is_group:
+            defaults = {"consumer.session.timeout.ms": ("45000", 5), "share.auto.offset.reset": ("latest", 5)}
+            entries = defaults | {name: (value, 8) for name, value in own.items()}
+        elif not is_topic and not asked.resource_name:
             entries = {name: (value, 3) for name, value in own.items()}
         elif is_topic:
             entries = {"cleanup.policy": ("delete", 5), "retention.ms": ("604800000", 5), **entries}
@@ -124,8 +139,7 @@ class LittleCluster:
             for one in request.resources
         ]
         for one, own in zip(request.resources, faults, strict=True):
-            kinds = self.topics if one.resource_type == ConfigResourceType.TOPIC else self.brokers
-            values = kinds.setdefault(one.resource_name, {})
+            values = self._overrides(one.resource_type).setdefault(one.resource_name, {})
             is_done = not own["error_code"] and not request.validate_only and self.has_effect
             for config in one.configs if is_done else ():
                 if config.config_operation == 1:

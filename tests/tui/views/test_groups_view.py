@@ -172,7 +172,7 @@ async def test_one_group_by_partition_and_by_member() -> None:
         assert ui.line_with("billing-1").split()[:6] == [
             "billing-1", "10.0.0.7", "4", "orders", "0-2", "pa…",
         ]  # fmt: skip
-        await ui.press("tab", "enter")
+        await ui.press("shift+tab", "enter")
         assert ui.lines[2].startswith("orders  ID")
         await ui.press("escape", "escape")
         assert ui.lines[2].startswith("Groups")

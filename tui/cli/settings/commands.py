@@ -1,4 +1,4 @@
-"""The `ktui config` commands, which get, set and delete topic and broker configs."""
+"""The `ktui config` commands, which get, set and delete topic, broker and group configs."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ktui.tui.cli.options import connection_options, require_address
 
 @click.group(cls=CommandGroup)
 def config() -> None:
-    """Get, set and delete topic and broker configs."""
+    """Get, set and delete topic, broker and group configs."""
 
 
 @config.command("get")
@@ -31,6 +31,7 @@ def config() -> None:
 @click.option("--topic", metavar="TOPIC", help="Show the configs of this topic.")
 @click.option("--broker", type=click.IntRange(min=0), metavar="ID", help="Show the configs of this broker.")
 @click.option("--broker-defaults", is_flag=True, help="Show the cluster-wide broker defaults.")
+@click.option("--group", metavar="GROUP", help="Show the configs of this group (Kafka 4.0 or later).")
 @connection_options
 def show_configs(
     target: ConnectionConfig,
@@ -54,7 +55,9 @@ def show_configs(
         if is_given(value)
     ]
     if len(selectors) != 1:
-        raise click.UsageError("Specify exactly one of --topic, --broker or --broker-defaults.")
+        raise click.UsageError("Specify exactly one of --topic, --broker, --broker-defaults or --group.")
+    if selectors[0] == ("group", ""):
+        raise click.UsageError("Specify a group name.")
     (owner,) = config_owners_from_field(*selectors[0])
     require_address(target)
     run_command(
@@ -67,7 +70,7 @@ def show_configs(
 set_ = ChangeCommand(
     "set",
     "alter-configs",
-    """Set topic or broker configs.
+    """Set topic, broker or group configs.
 
     Configs that you omit are unchanged.
     """,

@@ -33,7 +33,7 @@ async def show_configs(
     as_json: bool,
     as_csv: bool = False,
 ) -> int:
-    """Print the configs of a topic or broker, and return the exit code.
+    """Print the configs of a topic, broker or group, and return the exit code.
 
     Without `keys` or `is_all`, only overrides are printed. Raises RequestError if a key does not exist.
     """

@@ -1,4 +1,4 @@
-"""The screen that shows one consumer group's offsets and members, and exports its offsets."""
+"""The screen that shows one consumer group's offsets, members and configs, and exports its offsets."""
 
 from __future__ import annotations
 
@@ -18,12 +18,14 @@ from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.resources.groups import SelectedGroup
+from ktui.tui.text import setting_rows
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted
 from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
 from ktui.tui.views.groups import group_rows
+from ktui.tui.views.groups._configs import GroupConfigs
 from ktui.tui.views.groups.notes import retention_lookup
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate, Say
@@ -38,23 +40,25 @@ class GroupTab(StrEnum):
 
     PARTITIONS = "partitions"
     MEMBERS = "members"
+    CONFIGS = "configs"
 
 
 class GroupView(TabbedView):
-    """A tabbed view of one consumer group's offsets and lag per partition, and of its members."""
+    """A tabbed view of one consumer group's offsets and lag per partition, its members and its configs."""
 
     ABOUT = HelpPage(
-        "A consumer group's offsets and lag per partition, and its members.",
+        "A consumer group's offsets and lag per partition, its members and its configs.",
         (
             ("COMMITTED", "the next offset to consume; - means no committed offset"),
             ("END", "the end offset: the next offset to be written"),
             ("CLIENT", "the member that the partition is assigned to"),
         ),
         (
-            ("next-tab", "switch between partitions and members"),
+            ("next-tab", "switch between partitions, members and configs"),
             ("why-here", "find out why the group is lagging"),
             ("tail-here", "show records, starting at the committed offset"),
             ("reset-offsets", "reset the group's offsets"),
+            ("edit-config", "edit a config of the group"),
             ("export", "save the offsets to a CSV file"),
         ),
     )
@@ -75,9 +79,16 @@ class GroupView(TabbedView):
         columns = {
             GroupTab.PARTITIONS: group_rows.PARTITION_COLUMNS,
             GroupTab.MEMBERS: group_rows.MEMBER_COLUMNS,
+            GroupTab.CONFIGS: setting_rows.COLUMNS,
         }
         super().__init__(state, {tab: BigTable(shown) for tab, shown in columns.items()})
         self.tables[GroupTab.PARTITIONS].can_mark = True
+        self._configs = GroupConfigs(self, self._handle_configs)
+
+    def _handle_configs(self) -> None:
+        """Refresh the view after a config request has finished, if the view is visible."""
+        if self.is_shown:
+            self.update_view()
 
     @property
     def _group(self) -> GroupListing | None:
@@ -99,8 +110,11 @@ class GroupView(TabbedView):
         )
         self.show_facts(lines)
         self.show_tabs()
-        self.table.empty_text = self._empty_text(group, detail)
-        self.table.show(self._active_tab_rows(detail))
+        if self.tab == GroupTab.CONFIGS:
+            self._configs.draw()
+        else:
+            self.table.empty_text = self._empty_text(group, detail)
+            self.table.show(self._active_tab_rows(detail))
         super().update_view()
 
     def _active_tab_rows(self, detail: GroupDetail | None) -> RowModel:
@@ -148,16 +162,23 @@ class GroupView(TabbedView):
     def faults(self) -> Sequence[ReadFailure]:
         """Return the cluster's read failures, plus failures to read consumer groups."""
         groups = self.state.groups
-        return (*super().faults(), *(() if groups.is_unsupported else groups.faults))
+        configs = self._configs.faults() if self.tab == GroupTab.CONFIGS else ()
+        return (*super().faults(), *(() if groups.is_unsupported else groups.faults), *configs)
 
     def title(self) -> Line:
         return group_rows.title(self.subject, self._group)
 
     def offered_commands(self) -> frozenset[str]:
         """Return the commands that apply to the group, its loaded offsets and the selected partition."""
-        offered = {"next-tab", "copy", "filter"} | ({"history"} if self.state.player is None else set())
+        offered = {"next-tab", "copy", "filter", "edit-config"} | (
+            {"history"} if self.state.player is None else set()
+        )
         if self.tab == GroupTab.PARTITIONS and self.table.cursor_key is not None:
             offered |= {"open", "delete-offsets"}
+        if self.tab != GroupTab.CONFIGS:
+            offered.add("describe")
+        elif self.table.cursor_key is not None:
+            offered.add("open")
         if self._group is not None:
             offered |= {"why-here", "reset-offsets", "delete", "delete-group"}
         if self._detail is not None and self._detail.parts:
@@ -176,9 +197,18 @@ class GroupView(TabbedView):
             tuple(partitions), partitions, resource=SelectedGroup(self.subject), is_marked=bool(marks)
         )
 
+    def selection_for_command(self, command: str) -> Selection:
+        """Return the group without its topics for `edit-config`, with the config under the cursor."""
+        if command != "edit-config":
+            return super().selection_for_command(command)
+        key = self.table.cursor_key if self.tab == GroupTab.CONFIGS else None
+        return Selection(resource=SelectedGroup(self.subject), setting=key if isinstance(key, str) else None)
+
     def run_command(self, name: str) -> None:
         """Handle tab switching, and export the group's offsets to a CSV file for `export`."""
         super().run_command(name)
+        if name == "describe":
+            self.go_to_tab(GroupTab.CONFIGS)
         if name == "export" and self._detail is not None:
             message = export_offsets(self.subject, self._detail.parts or (), self.state.now())
             if self._detail.is_partial:
@@ -187,8 +217,11 @@ class GroupView(TabbedView):
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
-        """Navigate to the topic of the selected partition."""
-        if isinstance(event.key, tuple):
+        """Navigate to the topic of the selected partition, or show the details of the selected config."""
+        if self.tab == GroupTab.CONFIGS:
+            event.stop()
+            self._configs.show_details(str(event.key))
+        elif isinstance(event.key, tuple):
             event.stop()
             self.post_message(Navigate(Location(ScreenName.TOPIC, event.key[0], partition=event.key[1])))
 

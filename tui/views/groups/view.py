@@ -21,6 +21,7 @@ from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.groups import rows
 from ktui.tui.views.groups.details import GroupDetailOptions, group_lines
+from ktui.tui.views.groups.group_view import GroupTab
 from ktui.tui.views.groups.notes import retention_lookup
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate, OthersInSight
@@ -50,6 +51,7 @@ class GroupListView(DetailedTableView):
             ("open", "show the group's partitions and members"),
             ("why-here", "find out why the group is lagging"),
             ("reset-offsets", "reset the group's offsets"),
+            ("describe", "show the group's configs"),
             ("delete", "delete the group, or all marked groups"),
         ),
     )
@@ -181,8 +183,23 @@ class GroupListView(DetailedTableView):
 
     def offered_commands(self) -> frozenset[str]:
         """Return the table commands, plus the commands for the selected group."""
-        row_commands = {"open", "why-here", "reset-offsets", "delete", "delete-group"}
+        row_commands = {
+            "open",
+            "why-here",
+            "reset-offsets",
+            "delete",
+            "delete-group",
+            "describe",
+            "edit-config",
+        }
         return super().offered_commands() | (row_commands if self.table.cursor_key is not None else set())
+
+    def run_command(self, name: str) -> None:
+        """Open the selected group's configs for `describe`."""
+        if name == "describe" and isinstance(key := self.table.cursor_key, str):
+            self.post_message(Navigate(Location(ScreenName.GROUP, key, GroupTab.CONFIGS)))
+        else:
+            super().run_command(name)
 
     def history_location(self) -> Location | None:
         """Return the location of the selected group's history, or None in a replay or without a selection."""

@@ -16,8 +16,8 @@ from ktui.adapters.changes.topic_spec import CreateTopic, to_broker_value
 from ktui.adapters.changes.topics.bulk import MAX_BULK_TOPICS
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.definition import newest_backup, newest_definition
-from ktui.adapters.client.requests.config_values import ConfigValue
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigValue
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
@@ -26,6 +26,7 @@ from ktui.tui.dialogs.form_flow import run_form_flow
 from ktui.tui.dialogs.host import PREFETCH_TIMEOUT_S, DialogHost, show_change
 from ktui.tui.dialogs.records.produce_form import ProduceForm
 from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.tty.terminal import is_served
 from ktui.tui.views.messages import Navigate, TopicGone
 from ktui.tui.views.topics.backups import ask_backup_directory, offer_restore
@@ -134,13 +135,13 @@ async def recreate(app: DialogHost, chosen: Selection) -> None:
 
 
 async def edit_config(app: DialogHost, chosen: Selection) -> None:
-    """Open the form that edits the configs of the selected broker or topics, or reset several marked configs."""
+    """Open the form that edits the configs of the selected resources, or reset several marked configs."""
     owners = _config_owners(chosen)
     if not owners:
-        app.refuse("Select a topic or broker to edit its configs.")
+        app.refuse("Select a topic, broker or group to edit its configs.")
         return
     if len(owners) > MAX_BULK_TOPICS:
-        kind = "brokers" if chosen.marked else "topics"
+        kind = f"{owners[0].kind.name.lower()}s"
         app.refuse(f"{len(owners)} {kind} are marked, but at most {MAX_BULK_TOPICS} can be changed at once.")
         return
     if len(keys := chosen.marked_configs) > 1:
@@ -151,7 +152,11 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
 
 async def _run_config_form(app: DialogHost, chosen: Selection, owners: tuple[ConfigOwner, ...]) -> None:
     """Show the form for the configs of `owners`, and then the plan."""
-    known = await _fetch_configs(app.state, owners[0])
+    try:
+        known = await _fetch_configs(app.state, owners[0])
+    except NotSupportedError as error:
+        app.refuse(str(error))
+        return
 
     async def build_change(values: Mapping[str, str]) -> Change:
         """Build the config change from the form's values."""
@@ -169,7 +174,7 @@ async def _run_config_form(app: DialogHost, chosen: Selection, owners: tuple[Con
             if is_reset
             else {key: to_broker_value(key, values["value"].strip()), **parse_extra_configs(values)}
         )
-        # One request can change several topics, but only one broker.
+        # One request can change several topics, but only one broker or group.
         requests = [(target,) for target in targets] if chosen.marked else [targets]
         return batch_or_single(
             [build_config_change(part, sets, (key,) if is_reset else ()) for part in requests]
@@ -183,10 +188,12 @@ async def _run_config_form(app: DialogHost, chosen: Selection, owners: tuple[Con
 
 
 def _config_owners(chosen: Selection) -> tuple[ConfigOwner, ...]:
-    """Return the resources whose configs are to be edited: the selected brokers, or else the selected topics."""
+    """Return the resources whose configs are to be edited: the selected brokers, topics or else groups."""
     if brokers := chosen.resources_as(SelectedBroker):
         return tuple(ConfigOwner.broker(broker.id) for broker in brokers)
-    return tuple(map(ConfigOwner.topic, chosen.topics))
+    if chosen.topics:
+        return tuple(map(ConfigOwner.topic, chosen.topics))
+    return tuple(ConfigOwner.group(group.name) for group in chosen.resources_as(SelectedGroup) if group.name)
 
 
 async def _fetch_or_default(
@@ -202,14 +209,21 @@ async def _fetch_or_default(
 async def _fetch_configs(state: ConsoleState, owner: ConfigOwner | None = None) -> Mapping[str, ConfigValue]:
     """Fetch a resource's configs with their documentation, or return an empty mapping on failure.
 
-    Without an owner, use any topic, because all topics have the same config names.
+    Without an owner, use any topic, because all topics have the same config names. Raises NotSupportedError for a
+    group if the cluster has no group configs.
     """
     owner = owner or next((ConfigOwner.topic(topic.name) for topic in state.newest.topics), None)
     if owner is None:
         return {}
-    return await _fetch_or_default(
-        state, lambda cluster: read_configs(cluster.operator.admin, owner, with_documentation=True), {}
+    reading = run_on_feed(
+        state.feed, lambda cluster: read_configs(cluster.operator.admin, owner, with_documentation=True)
     )
+    try:
+        return await asyncio.wait_for(reading, PREFETCH_TIMEOUT_S)
+    except (AdapterError, TimeoutError) as error:
+        if isinstance(error, NotSupportedError) and owner.kind is ConfigResourceType.GROUP:
+            raise
+        return {}
 
 
 async def _fetch_defaults(state: ConsoleState) -> TopicDefaults:

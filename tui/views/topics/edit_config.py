@@ -1,4 +1,4 @@
-"""The form that edits topic and broker configs, with name completion and the broker's documentation."""
+"""The form that edits topic, broker and group configs, with name completion and the broker's documentation."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def parse_extra_configs(values: Values) -> dict[str, str]:
 
 @method_aliases(faults="validation_errors")
 class EditConfigForm(FormScreen):
-    """A form that sets or resets configs of topics or of a broker.
+    """A form that sets or resets configs of topics, brokers or groups.
 
     Its result holds the fields `key`, `what`, `value` and `sets`, and for a broker also `whose`.
     """
@@ -61,7 +61,7 @@ class EditConfigForm(FormScreen):
     ) -> None:
         """Create the form.
 
-        `owners` is one resource, or several topics or brokers. `known` holds the configs of the first owner.
+        `owners` is one resource, or several of one type. `known` holds the configs of the first owner.
         """
         first, self._has_single_owner = owners[0], len(owners) == 1
         subject = first.text if self._has_single_owner else f"{len(owners)} {first.kind.name.lower()}s"

@@ -1,0 +1,49 @@
+"""The plan of a change to a group's configs."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.operations.alter_config import AlterConfig
+from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.common.errors import NotSupportedError, RequestError
+from tests.adapters.changes.audit_lines import Make
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.little_groups import with_groups
+
+RESET, TIMEOUT = "share.auto.offset.reset", "consumer.session.timeout.ms"
+
+
+@pytest.mark.parametrize(
+    ("group", "kind", "key", "expected"),
+    [
+        ("billing", "consumer", TIMEOUT, None),
+        ("billing", "classic", TIMEOUT, "has no effect"),
+        ("billing", "consumer", RESET, "has no effect"),
+        ("billing", "share", RESET, "has not started to consume"),
+        ("biling", "share", RESET, "does not exist"),
+    ],
+)
+async def test_the_plan_warns_about_a_config_that_has_no_effect(
+    admin: FakeAdmin, operator_of: Make, group: str, kind: str, key: str, expected: str | None
+) -> None:
+    with_groups(admin).types["billing"] = kind
+    plan = await operator_of().plan(AlterConfig(ConfigOwner.group(group), {key: "1"}))
+    assert [str(expected) in warning for warning in plan.warnings] == ([True] if expected else [])
+
+
+async def test_an_unknown_group_config_is_refused(admin: FakeAdmin, operator_of: Make) -> None:
+    with_groups(admin)
+    with pytest.raises(RequestError, match="not a group config"):
+        await operator_of().plan(AlterConfig(ConfigOwner.group("billing"), {"retention.ms": "1"}))
+
+
+async def test_an_old_cluster_gets_the_required_version_and_no_change(
+    admin: FakeAdmin, operator_of: Make
+) -> None:
+    with_groups(admin)
+    LittleCluster(admin, groups=None)
+    with pytest.raises(NotSupportedError, match=r"Kafka 4\.0"):
+        await operator_of().plan(AlterConfig(ConfigOwner.group("billing"), {RESET: "earliest"}))
+    assert not admin.link.changes

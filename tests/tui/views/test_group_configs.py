@@ -1,0 +1,87 @@
+"""Viewing and editing a group's configs in the console."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.config import ConnectionConfig
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.little_groups import with_groups
+from tests.tui.builders import small
+from tests.tui.harness import Console, console
+from tests.tui.made_up_groups import view
+from tests.tui.scripted_feed import SilentPool
+
+RESET = "share.auto.offset.reset"
+
+
+@pytest.fixture
+def cluster() -> LittleCluster:
+    return LittleCluster(with_groups(FakeAdmin()).admin, groups={"billing": {RESET: "earliest"}})
+
+
+@asynccontextmanager
+async def on_billing(cluster: LittleCluster, directory: Path) -> AsyncIterator[Console]:
+    paths = ChangePaths(directory / "audit.jsonl", directory / "deleted")
+    operator = ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
+    async with console(small(), cluster=SimpleNamespace(operator=operator, pool=SilentPool())) as ui:
+        await ui.press("6")
+        ui.feed.give(groups=view())
+        await ui.settle()
+        await ui.press("j")
+        yield ui
+
+
+async def test_d_lists_the_configs_of_the_selected_group(cluster: LittleCluster, tmp_path: Path) -> None:
+    async with on_billing(cluster, tmp_path) as ui:
+        await ui.press("d")
+        await ui.until(lambda: RESET in ui.text)
+        assert ui.line_with(RESET).split()[:4] == [RESET, "earliest", "this", "group"]
+        await ui.press("enter")
+        await ui.until(lambda: f"What {RESET} does." in ui.text)
+        await ui.press("escape", "escape", "k", "d")
+        await ui.until(lambda: RESET in ui.text)
+        assert ui.line_with(RESET).split()[:3] == [RESET, "latest", "default"]
+
+
+async def test_e_changes_the_config_under_the_cursor(cluster: LittleCluster, tmp_path: Path) -> None:
+    async with on_billing(cluster, tmp_path) as ui:
+        await ui.press("d")
+        await ui.until(lambda: RESET in ui.text)
+        await ui.press("e")
+        await ui.until(lambda: "Edit configs of group billing" in ui.text)
+        await ui.press("end", "ctrl+u")
+        await ui.type("latest")
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "earliest (group) → latest" in ui.text)
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: "Changed group billing" in ui.text)
+        assert cluster.groups == {"billing": {RESET: "latest"}}
+
+
+@pytest.mark.parametrize("keys", [("e",), ("enter", "e")], ids=["in the list", "on a partition"])
+async def test_e_edits_the_group_and_not_its_topic(
+    cluster: LittleCluster, tmp_path: Path, keys: tuple[str, ...]
+) -> None:
+    async with on_billing(cluster, tmp_path) as ui:
+        await ui.press(*keys)
+        await ui.until(lambda: "Edit configs of group billing" in ui.text)
+
+
+@pytest.mark.parametrize("key", ["d", "e"])
+async def test_an_old_cluster_gets_the_required_version(
+    cluster: LittleCluster, tmp_path: Path, key: str
+) -> None:
+    cluster.groups = None
+    async with on_billing(cluster, tmp_path) as ui:
+        await ui.press(key)
+        await ui.until(lambda: "Kafka 4.0" in ui.text)
