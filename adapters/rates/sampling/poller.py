@@ -10,6 +10,7 @@ from typing import Final
 
 from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, broker_location
+from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import and_more
@@ -37,6 +38,7 @@ CLEANUP_INTERVAL_S: Final = 10.0
 EARLY_SIZE_TICKS: Final = (3, 13)
 """The ticks at which log sizes are refreshed, so that mean record sizes are known soon after startup."""
 EARLY_SIZE_MAX_PARTITIONS: Final = 20_000
+_MIN_TOPICS_WITH_HISTORY: Final = 20
 WHAT: Final = "throughput"
 
 
@@ -66,6 +68,7 @@ class RatesPoller(Poller):
         self.borrowed_bytes = 0.0
         """The traffic of other reads that counts against the budget. The idle topics poller makes up for it."""
         self._pinned: Sequence[str] = ()
+        self._with_history: list[str] = []
         self._on_view = on_view
         self._on_stale_leaders = on_stale_leaders
         self._refresh_sizes = look_at_sizes
@@ -142,8 +145,20 @@ class RatesPoller(Poller):
                 await run_steps(build_leader_batches(tracks)) for tracks in self.hot.build_schedule()
             ]
         self.store.partitions.select_topics(
-            self._partition_counts(self._pinned), self._partition_counts(self.hot.visible)
+            self._partition_counts(self._pinned), self._partition_counts(self._topics_with_history())
         )
+
+    def _topics_with_history(self) -> list[str]:
+        """Return the visible topics and a few others, recently visible first, whose partitions may be opened next."""
+        others = (name for name in chain(self._with_history, self.hot.tracks) if name in self.hot.tracks)
+        names = dict.fromkeys(self.hot.visible)
+        for name in others:
+            if len(names) >= _MIN_TOPICS_WITH_HISTORY:
+                break
+            if not is_internal_name(name):
+                names[name] = None
+        self._with_history = list(names)
+        return self._with_history
 
     def _partition_counts(self, names: Iterable[str]) -> list[tuple[str, int]]:
         """Return (name, partition count) for each of these topics that is being sampled."""

@@ -391,3 +391,13 @@ async def test_idle_topics_skip_polls_until_borrowed_traffic_is_repaid() -> None
         assert cluster.leaders.requests[1] == before
         await cluster.quiet.poll()
         assert cluster.leaders.requests[1] > before
+
+
+@pytest.mark.parametrize("count", [3, 30])
+async def test_a_few_topics_have_a_partition_history_before_they_are_visible(count: int) -> None:
+    async with watched(*(topic(f"t{number}", (1, 2)) for number in range(count))) as cluster:
+        for _ in range(4):
+            await cluster.tick(t0=5)
+        history = cluster.rates.store.partitions.snapshot()
+        assert len(history) == min(count, 20)
+        assert all(rate > 0 for rate in history["t0"][-1].values)
