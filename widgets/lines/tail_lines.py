@@ -243,7 +243,8 @@ class TailLines(Widget, can_focus=True):
     def action_move(self, step: int) -> None:
         """Move the cursor by `step` lines. Moving up while following pauses on the newest line."""
         if self.is_following:
-            if step > 0:
+            # Pausing on an empty list would leave the cursor on the oldest line once the lines arrive.
+            if step > 0 or self._shown.end == self._shown.first:
                 return
             self._cursor = max(self._shown.first, self._shown.end - 1)
             self.go_to(self._cursor)

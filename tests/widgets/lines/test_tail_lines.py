@@ -197,3 +197,10 @@ async def test_a_mouse() -> None:
         assert app.lines.cursor == 96
         await pilot.double_click(app.lines, offset=(2, 1))
         assert isinstance(app.heard[-1], TailLines.Opened)
+
+
+async def test_moving_up_in_an_empty_list_keeps_following() -> None:
+    async with tail() as (app, _):
+        app.lines.action_move(-1)
+        app.lines.show(Numbered(0, 100))
+        assert (app.lines.is_following, app.lines.cursor) == (True, 99)

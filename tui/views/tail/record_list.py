@@ -116,7 +116,8 @@ class RecordList:
     def _replace_list(self, snapshot: TailSnapshot, formatter: TailLineFormatter) -> None:
         """Show the results of a new filter, keeping the cursor on its record if that record is still listed."""
         source = RecordLines(snapshot.window, formatter)
-        if self._lines.is_following:
+        # The results of a search arrive oldest first, so a cursor in an empty list would stay on the oldest.
+        if self._lines.is_following or not len(snapshot.window):
             self._lines.restart_with(source)
             return
         current = self.cursor_record
