@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.connections.config import is_production
@@ -13,8 +14,9 @@ from ktui.tui.text.application_rate import split_produce_rate
 from ktui.tui.text.formats import UNKNOWN, age, counted, spaced_rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
-from ktui.widgets.lines.segments import StatusSegment
+from ktui.widgets.lines.segments import StatusSegment, required_width
 from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.fitting import cut, text_width
 
 BADGES: Final = {
     "red": Tone.BADGE_RED,
@@ -26,6 +28,8 @@ BADGES: Final = {
     "grey": Tone.BADGE_GREY,
 }
 PRODUCTION_COLOR: Final = "red"
+_ENVIRONMENT_RANK: Final = 3
+_MIN_VERDICT_WIDTH: Final = 20
 
 
 @frozen
@@ -55,7 +59,9 @@ def header_segments(
     """
     parts = [StatusSegment((_badge(around.name, around),), rank=0 if keeps_name else 1)]
     if around.environment:
-        parts.append(StatusSegment((_badge(around.environment, around),), rank=0 if keeps_name else 3))
+        parts.append(
+            StatusSegment((_badge(around.environment, around),), rank=0 if keeps_name else _ENVIRONMENT_RANK)
+        )
     parts.append(StatusSegment((around.verdict.run,)))
     lock = _lock_indicator(around)
     if lock is not None:
@@ -74,6 +80,14 @@ def header_segments(
         age_now = tuple(TextRun(run.text, Tone.MUTED) if run.tone is Tone.GOOD else run for run in age_now)
     parts.append(StatusSegment(age_now, grow_right=True))
     return tuple(parts)
+
+
+def _leaving_room_for_name(snapshot: ClusterSnapshot, context: HeaderContext, width: int) -> HeaderContext:
+    """Shorten the health text if it would push the cluster's name, environment or lock out of the header."""
+    kept = [part for part in header_segments(snapshot, context) if part.rank <= _ENVIRONMENT_RANK]
+    verdict = context.verdict
+    room = text_width(verdict.words) + width - required_width(kept)
+    return replace(context, verdict=replace(verdict, words=cut(verdict.words, max(room, _MIN_VERDICT_WIDTH))))
 
 
 def _muted_line(text: str) -> Line:

@@ -27,7 +27,7 @@ class Tab:
     short: str
     news: TextRun | None = None
     keeps_title: bool = False
-    """Whether the title stays when other tabs shrink to their keys."""
+    """Whether the title stays when other tabs shrink to their keys, unless badges need its cells."""
 
 
 @frozen
@@ -54,13 +54,13 @@ _KEY_ONLY = _TabFormat(0, has_title=False, has_badge=False)
 def arrange(tabs: Sequence[Tab], current: str | None, width: int) -> tuple[tuple[str, Line], ...]:
     """Return the name and text of each tab, left to right, in the most detailed format that fits `width`."""
     layout: tuple[tuple[str, Line], ...] = ()
-    for layout in _layouts(tabs, current):
+    for layout in _layouts(tabs, current, width):
         if sum(cell_width(runs) for _, runs in layout) <= width:
             break
     return layout
 
 
-def _layouts(tabs: Sequence[Tab], current: str | None) -> Iterator[tuple[tuple[str, Line], ...]]:
+def _layouts(tabs: Sequence[Tab], current: str | None, width: int) -> Iterator[tuple[tuple[str, Line], ...]]:
     """Yield ever narrower layouts. In the end, tabs shrink to their keys one by one, from the right."""
     for tab_format in _TAB_FORMATS:
         layout = [_format_tab(tab, tab.name == current, tab_format) for tab in tabs]
@@ -69,6 +69,12 @@ def _layouts(tabs: Sequence[Tab], current: str | None) -> Iterator[tuple[tuple[s
         if tab.name != current and not tab.keeps_title:
             layout[index] = _format_tab(tab, False, _KEY_ONLY)
             yield tuple(layout)
+            # Badges take their cells from such a tab, so that titles do not come and go with the problems.
+            if sum(cell_width(runs) for _, runs in layout) - sum(bool(each.news) for each in tabs) <= width:
+                yield tuple(
+                    _format_tab(each, False, _KEY_ONLY) if each.keeps_title else shown
+                    for each, shown in zip(tabs, layout, strict=True)
+                )
 
 
 def _format_tab(tab: Tab, is_current: bool, tab_format: _TabFormat) -> tuple[str, Line]:

@@ -11,6 +11,8 @@ from ktui.widgets.text.cells import Align, ColumnSpec
 
 GAP = 1
 _MIN_SPARE_FOR_WIDE_GAPS = 12
+_WIDE_TABLE = 120
+"""The width from which the gaps are widened before the columns that have shrunk."""
 MAX_SPREAD_WIDTH = 200
 """The width beyond which only the last column grows, so that names stay close enough to their numbers to follow."""
 
@@ -35,12 +37,15 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[PlacedColumn, ..
     visible = _fitting_columns(columns, width)
     widths = {index: columns[index].narrowest_width for index in visible}
     spare = width - _total_width(widths)
+    touching = _touching_columns(columns, visible)
+    shrunk = sum(columns[index].width - widths[index] for index in visible)
+    if spare < (len(touching) if width >= _WIDE_TABLE else shrunk + _MIN_SPARE_FOR_WIDE_GAPS):
+        touching = set()
+    spare -= len(touching)
     for index in visible:
         extra = max(0, min(spare, columns[index].width - widths[index]))
         widths[index] += extra
         spare -= extra
-    touching = _touching_columns(columns, visible) if spare >= _MIN_SPARE_FOR_WIDE_GAPS else set()
-    spare -= len(touching)
     excess = max(0, min(spare, width - MAX_SPREAD_WIDTH))
     spare -= excess
     growing = [index for index in visible if columns[index].grow]

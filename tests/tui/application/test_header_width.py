@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from tests.tui.builders import kraft, partition, topic, without_broker_2
 from tests.tui.harness import console
 
@@ -13,3 +15,17 @@ async def test_the_header_shortens_a_name_only_if_it_must() -> None:
         assert f"{name} is offline" in ui.header
         await ui.pilot.resize_terminal(80, 24)
         await ui.until(lambda: "…" in ui.header and "is offline" in ui.header)
+
+
+async def test_a_long_problem_does_not_displace_the_cluster_name_or_the_lock() -> None:
+    snapshot = without_broker_2(kraft([topic("team-payments.settlement-events.v2", [partition(0, (2,))])]))
+    async with console(snapshot, name="payments-eu-west", is_read_only=True) as ui:
+        assert all(part in ui.header for part in ("payments-eu-west", "read-only", "2/3 brokers", "✕"))
+
+
+async def test_badges_do_not_displace_tab_titles_at_80_columns() -> None:
+    async with console(kraft([topic("orders", 3)])) as ui:
+        titles = re.findall(r"[A-Z][a-z]+", ui.lines[1])
+        await ui.give(without_broker_2(kraft([topic("orders", 3)])))
+        await ui.until(lambda: "✕" in ui.lines[1])
+        assert re.findall(r"[A-Z][a-z]+", ui.lines[1]) == titles
