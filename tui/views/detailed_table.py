@@ -73,11 +73,15 @@ class DetailedTableView(TableView):
         """Refresh the detail panel when the cursor moves to another row."""
         self._refresh_details()
 
+    @property
+    def _keeps_details(self) -> bool:
+        return self.KEEPS_DETAILS
+
     def _update_layout(self) -> None:
         """Divide the height between the table and the detail panel, and hide the panel if it does not fit."""
         rows = HEADER_HEIGHT + self.table.listed_rows.count
         fits = rows <= self.TABLE_SHARE * self.size.height
-        shows_details = rows > HEADER_HEIGHT and (fits or self.KEEPS_DETAILS)
+        shows_details = rows > HEADER_HEIGHT and (fits or self._keeps_details)
         table_height = (
             "1fr" if not shows_details else str(rows + SPACER_HEIGHT) if fits else f"{self.TABLE_SHARE:.0%}"
         )

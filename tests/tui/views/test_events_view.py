@@ -196,3 +196,13 @@ async def test_the_history_of_a_broker() -> None:
         assert "No events for broker 1" in running.text
         await running.press("7")
         assert "topic created" in running.text
+
+
+async def test_the_detail_panel_does_not_repeat_an_expanded_group() -> None:
+    scripted = cluster_at_noon()
+    dies(scripted)
+    async with console(small(), size=(100, 24)) as running:
+        await show(running, scripted)
+        await running.press("7", "enter")
+        await running.until(lambda: running.text.count("leader 2 → 1") == 1)
+        assert "▾" in running.text

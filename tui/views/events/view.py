@@ -103,7 +103,22 @@ class EventsView(DetailedTableView):
         time_format = events.EventTimeFormat(self.state.times, self.state.now())
         if entry_index is not None or (group.size and not events.is_expandable(group)):
             return entry_lines(group.entry(entry_index or 0), time_format, self.size.width)
+        if group.id in self._expanded:
+            return ()
         return event_group_lines(group, time_format, self.size.width, self.detail_height)
+
+    @property
+    def _keeps_details(self) -> bool:
+        """Give a long list the whole height while the cursor is in an expanded group, whose events are rows."""
+        model, index = self.table.model, self.table.cursor_index
+        if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
+            return self.KEEPS_DETAILS
+        return self.KEEPS_DETAILS and model.event_at(index)[0].id not in self._expanded
+
+    @on(BigTable.Highlighted)
+    def _fit_details(self) -> None:
+        if self._expanded:
+            self._update_layout()
 
     def title(self) -> Line:
         suffix = "" if self._broker is None else f" for broker {self._broker}"
