@@ -70,6 +70,8 @@ def _advice(state: ConsoleState, pages: PageStack) -> Line:
     if pages.can_go_back:
         return line("Press ", *_press("esc", "to go back, or "), *_press(state.key("help"), "for help."))
     tip = _choose_tip(state)
+    if tip is None and state.snapshot.faults:
+        return line("A broker has stopped responding. Kafka will soon notice.")
     if tip is None:
         return line("A recorded incident is about to begin. Press ", *_press(state.key("help"), "for help."))
     key, purpose = (

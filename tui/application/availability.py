@@ -76,6 +76,8 @@ def _unsupported_reason(shown: ConsoleContext, command: Command) -> str | None:
         and command.needs_cluster
         and not (shown.state.has_records and command.name in SAMPLE_COMMANDS)
     ):
+        if settings.is_demo:
+            return "The demo is a recording. To try this on a real cluster, run: ktui sandbox up"
         return "Not available in a replay. This command needs a live cluster."
     if is_replay and command.name in SCREENS and not SCREENS[command.name].is_recorded(shown.state.picture):
         return "This recording has no data for that screen."
