@@ -67,6 +67,8 @@ class Screen(NamedTuple):
     keywords: str = ""
     resumes: bool = False
     """Whether the screen's key returns to its last subject, because that is still running, instead of to its picker."""
+    of_partition: Callable[[Location, int], Location] | None = None
+    """The function that narrows a topic's location to one partition, if the command accepts names like `orders-3`."""
 
     @property
     def label(self) -> str:

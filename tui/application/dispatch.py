@@ -30,9 +30,12 @@ from ktui.tui.application.availability import (
 from ktui.tui.application.command_line import ParsedCommand
 from ktui.tui.application.replay_handlers import replay_handlers, request_replay, seek
 from ktui.tui.console.state import PACE_STEP, ConsoleState
+from ktui.tui.lists._partition_name import named_partition
 from ktui.tui.text.formats import size_with_unit
 from ktui.tui.themes.palettes import OWN_THEMES
 from ktui.widgets.bars.command_bar import CommandBar
+
+_COPY_AGAIN_S = 5.0
 
 
 @method_aliases(save_picture="capture_screen", turn_lock="toggle_lock", wear="switch_theme")
@@ -109,6 +112,8 @@ class CommandDispatcher:
         self._host = host
         self._last_locations: dict[str, Location] = {}
         """The location last shown on each screen that has a picker."""
+        self._copied_row: tuple[str | None, float] = None, 0.0
+        """The name of the row that was last copied, and when."""
         self._handlers: dict[str, Callable[[], Awaitable[None] | None]] = {
             "open": lambda: host.simulate_key("enter"),
             "back": self._back,
@@ -284,7 +289,7 @@ class CommandDispatcher:
             case "quit":
                 await self._host.action_quit()
             case name if argument and name in SCREENS and not SCREENS[name].takes_no_subject:
-                await self.go(SCREENS[name].location_for(argument))
+                await self.go(self._typed_location(name, argument))
             case "theme" if argument:
                 self._host.switch_theme(resolve_theme(argument))
             case "seek":
@@ -307,6 +312,16 @@ class CommandDispatcher:
                 await self._execute(command.name)
                 if argument:
                     self._host.pages.view.set_filter(argument)
+
+    def _typed_location(self, name: str, argument: str) -> Location:
+        """Return what a screen's command opens. `orders-3` means a partition, unless a topic has that name."""
+        screen, topics = SCREENS[name], self._host.state.snapshot.topics
+        location = screen.location_for(argument)
+        subject = str(location.subject)
+        named = None if topics.get(subject) else named_partition(subject, topics)
+        if named is None or screen.of_partition is None:
+            return location
+        return screen.of_partition(replace(location, subject=named[0]), named[1])
 
     async def _restart_at(self, place: Location) -> None:
         """Display a location and clear the navigation history."""
@@ -431,10 +446,16 @@ class CommandDispatcher:
 
     def _copy_selection(self) -> None:
         """Copy the view's selected text to the clipboard and confirm it."""
-        text = self._host.pages.view.clipboard_text()
+        view, state = self._host.pages.view, self._host.state
+        text, name = view.clipboard_text(), view._clipboard_name()
+        previous, at = self._copied_row
+        self._copied_row = name, state.monotonic()
+        if name is not None and name == previous and state.monotonic() - at < _COPY_AGAIN_S:
+            text, name, self._copied_row = name, None, (None, 0.0)
         if text:
             self._host.copy_to_clipboard(text)
-            self._host.remark(copy_confirmation(text))
+            hint = f"  (press {state.key('copy')} again for only the name)" if name and name != text else ""
+            self._host.remark(copy_confirmation(text) + hint)
 
     def _snooze_problem(self, duration: str = "") -> None:
         """Snooze the selected problem for a duration, or toggle its snooze if no duration is given.

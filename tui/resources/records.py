@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
@@ -59,6 +60,10 @@ def _parse_tail_location(text: str) -> Location:
     return Location(ScreenName.TAIL, topic, tail_filter(rest) or None)
 
 
+def _tail_of_partition(location: Location, index: int) -> Location:
+    return replace(location, aspect=f"partition={index} {location.aspect or ''}".strip())
+
+
 def _complete_start_position(_: object, typed: str) -> tuple[str, ...]:
     """Return the example start positions for a tail that begin with the typed prefix."""
     return tuple(start for start in ("earliest", "-1000", "-1h", "latest") if start.startswith(typed))
@@ -100,6 +105,7 @@ RESOURCE_TYPE: Final = ResourceType(
                title="records", words=("records",), argument=Argument("[TOPIC [KEY]]", names=complete_topic_name),
                in_replay=False, choice="topics.choice.TopicChoice",
                tab=("Records",), short="records", named=_parse_tail_location, begins_anew=True, resumes=True,
+               of_partition=_tail_of_partition,
                keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
                "kcat, payload, headers, tombstones, filter records, filter by json field, filter by header, "
                "filter by key, search by value, query, jq, decode avro, decode protobuf, deserialize, hex, kafkacat, "

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from ktui.tui.actions.command import Argument, Command, CommandError, CommandLocation, HelpGroup
@@ -151,7 +152,7 @@ RESOURCE_TYPE: Final = ResourceType(
                "last write, search topics, topic count, inactive topics, "
                "marked for deletion"),
         Screen("topic", "topic.view.TopicView", "", "show the details of one topic", ("topics", "topic-settings"),
-               argument=TOPIC, under="topics",
+               argument=TOPIC, under="topics", of_partition=lambda place, index: replace(place, partition=index),
                keywords="describe topic, producers, active producers, transactional id, end offsets, high watermark, "
                "log start offset, record count, topic details, count records, number of records, earliest offset, "
                "latest offset, topic consumers, writers, how many records, who consumes topic, who produces to topic"),

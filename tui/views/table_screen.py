@@ -25,7 +25,7 @@ from ktui.tui.views.table_arranger import TableArranger
 from ktui.tui.views.view import View
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone, plain
+from ktui.widgets.text.cells import NO_VALUE, Cell, ColumnSpec, Line, TextRun, Tone, as_line, plain
 
 MAX_MARKS: Final = 1_000
 """The largest list whose rows can all be marked at once."""
@@ -83,7 +83,17 @@ class TableScreen(View):
         table = self.active_table
         if table.cursor_key is None:
             return None
-        return "\t".join(plain(cell).strip() for cell in table.model.row(table.cursor_index).cells)
+        cells = table.model.row(table.cursor_index).cells
+        return "\t".join(map(_without_drawing, cells))
+
+    def _clipboard_name(self) -> str | None:
+        table = self.active_table
+        match table.cursor_key:
+            case str(name) if name in plain(table.model.row(table.cursor_index).cells[0]):
+                return name
+            case (str(topic), int(index)) if self.state.snapshot.topics.get(topic) is not None:
+                return f"{topic}-{index}"
+        return None
 
     # Commands
 
@@ -362,3 +372,11 @@ class TableScreen(View):
         if rows.count >= _MIN_ROWS_FOR_PROGRESS:
             self.post_message(Say(f"Exporting {counted(rows.count, 'row')} to {path.name}…"))
         self.post_message(Say(await export_table(rows, columns, path, priority.pause)))
+
+
+def _without_drawing(cell: Cell) -> str:
+    """Return a cell's text without the sparkline or gauge that follows its number."""
+    runs = as_line(cell)
+    if runs and runs[0].value is not NO_VALUE:
+        runs = (runs[0], *(run for run in runs[1:] if any(map(str.isalnum, run.text))))
+    return plain(runs).strip()

@@ -277,6 +277,10 @@ class View(Vertical):
         """Return the text for the copy command, or None if there is nothing to copy."""
         return None
 
+    def _clipboard_name(self) -> str | None:
+        """Return the name of the topic, partition or group in the selected row, or None if there is none."""
+        return None
+
     # Filtering
 
     @property

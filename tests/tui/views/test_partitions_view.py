@@ -234,3 +234,19 @@ async def test_the_palette_and_the_topic_filter_lead_to_a_named_partition():
         await ui.press("ctrl+p", *"orders-3", "enter")
         await ui.until(lambda: ui.app.page_stack.here.screen == "topic")
         assert (ui.app.page_stack.here.subject, ui.app.page_stack.here.partition) == ("orders", 3)
+
+
+@pytest.mark.parametrize(
+    ("command", "expected"),
+    [
+        ("tail orders-3", ("tail", "orders", "partition=3", None)),
+        ("tail orders-3 c42", ("tail", "orders", "partition=3 key=c42", None)),
+        ("topic orders-3", ("topic", "orders", None, 3)),
+        ("tail orders-1", ("tail", "orders-1", None, None)),
+    ],
+)
+async def test_commands_accept_a_partition_name_unless_a_topic_has_that_name(command, expected):
+    async with console(kraft([topic("orders", 6), topic("orders-1", 1)])) as ui:
+        await ui.command(command)
+        here = ui.app.page_stack.here
+        assert (here.screen, here.subject, here.aspect, here.partition) == expected

@@ -181,6 +181,16 @@ async def test_copy_gives_the_row() -> None:
         await ui.until(lambda: "Copied: payments  12  3" in ui.text)
 
 
+async def test_copying_twice_in_quick_succession_copies_only_the_name() -> None:
+    async with console(small()) as ui:
+        await ui.press("3", "G", "y", "y")
+        assert ui.app.clipboard == "payments"
+        await ui.press("y")
+        await ui.pass_time(10)
+        await ui.press("y")
+        assert ui.app.clipboard.startswith("payments\t12")
+
+
 async def test_sizes_one_may_not_ask_for() -> None:
     faults = (ReadFailure("log dirs", "broker 1", "needs Describe on Cluster", NOW),)
     async with console(replace(small(), sizes=DiskSizes(), faults=faults)) as ui:

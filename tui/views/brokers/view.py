@@ -320,6 +320,11 @@ class BrokersView(DetailedTableView):
             return Location(ScreenName.LATENCY, key)
         return super().location_for_command(command)
 
+    def current_topic(self) -> str | None:
+        """Return the topic under the map's cursor, or None while the keys apply to the table."""
+        key = self._map.grid.cursor_key
+        return key if self._map.is_active and isinstance(key, str) else None
+
     def resource_for(self, key: Hashable) -> SelectedBroker | None:
         """Return the broker with this ID."""
         return SelectedBroker(key) if isinstance(key, int) else None

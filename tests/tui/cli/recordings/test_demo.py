@@ -34,6 +34,7 @@ async def test_the_hint_follows_the_incident_and_its_keys_lead_to_the_problem() 
             await ui.until(lambda: hint in ui.lines[-2])
 
         await hint_at(30, "about to begin")
+        await hint_at(45, "has stopped responding")
         await hint_at(55, "A broker is down. Press 2")
         await hint_at(75, "A consumer group is stuck. Press 6")
         await ui.press("6")
@@ -87,3 +88,14 @@ async def test_the_same_file_has_no_records_as_an_ordinary_replay() -> None:
     async with replay(DEMO) as ui:
         await ui.command("tail payments")
         await ui.until(lambda: "Not available in a replay" in ui.text)
+
+
+async def test_a_copied_row_has_its_rate_but_no_sparkline() -> None:
+    async with replay(DEMO, is_demo=True) as ui:
+        player = ui.app.state.player
+        player.seek(player.playing.begins_at + 30)
+        await ui.press("3")
+        await ui.until(lambda: "█" in ui.line_with("▌"))
+        await ui.press("y")
+        assert ui.app.clipboard.isascii()
+        assert ui.app.clipboard.count("\t") > 4

@@ -200,3 +200,11 @@ async def test_the_partitions_of_a_cell_can_be_narrowed_to_its_leaders() -> None
         await ui.press("l")
         await ui.until(lambda: "a on broker 2  1 partition, as leader" in ui.text)
         assert ui.app.pages.view.table.cursor_key == ("a", 1)
+
+
+async def test_t_tails_the_topic_under_the_cursor_of_the_map() -> None:
+    async with console(small(), size=(120, 40), first_screen="brokers") as ui:
+        await ui.until(lambda: "invoices" in drawn(ui))
+        first = next(iter(drawn(ui)))
+        await ui.press("tab", "g", "down", "t")
+        assert (ui.app.page_stack.here.screen, ui.app.page_stack.here.subject) == ("tail", first)
