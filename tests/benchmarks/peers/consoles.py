@@ -130,7 +130,7 @@ def measure(tools: Sequence[Tool], place: Place, figures: Figures, runs: int) ->
     able = _first_rows([tool for tool in tools if tool not in spared], place, figures, runs)
     for tool in able:
         with opened(tool, place) as terminal:
-            _until_first_row(tool, place, terminal)
+            until_first_row(tool, place, terminal)
             time.sleep(SETTLED_S)
             figures.note("memory", tool.name, _memory_mb(terminal.pid))
             figures.note("idle", tool.name, _idle_percent(terminal.pid))
@@ -153,7 +153,7 @@ def _first_rows(tools: Sequence[Tool], place: Place, figures: Figures, runs: int
             with opened(tool, place) as terminal, Bounds(terminal) as bounds:
                 try:
                     frame = terminal.wait_for(_has_words, WAIT_S, since=terminal.started_at)
-                    seconds = _until_first_row(tool, place, terminal)
+                    seconds = until_first_row(tool, place, terminal)
                 except NeverShown:
                     figures.note("first_row", tool.name, bounds.reason or "it ended by itself")
                     able.remove(tool)
@@ -183,7 +183,7 @@ def _has_words(lines: Sequence[str]) -> bool:
     return any(map(str.isalpha, "".join(lines)))
 
 
-def _until_first_row(tool: Tool, place: Place, terminal: Terminal) -> float:
+def until_first_row(tool: Tool, place: Place, terminal: Terminal) -> float:
     """Seconds from the start of the process to the bytes that showed it."""
     pattern = _pattern(CONSOLES[tool.name].whole_row, place)
     return terminal.wait_for(
@@ -233,7 +233,7 @@ def _death(tools: Sequence[Tool], place: Place, figures: Figures) -> None:
     with ExitStack() as stack:
         terminals = {tool.name: stack.enter_context(opened(tool, place)) for tool in tools}
         for tool in tools:
-            _until_first_row(tool, place, terminals[tool.name])
+            until_first_row(tool, place, terminals[tool.name])
         time.sleep(SETTLED_S)
         killed_at = time.monotonic()
         place.kill(SEEN_TO_DIE)

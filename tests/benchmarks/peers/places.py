@@ -79,28 +79,33 @@ def small(mode: SandboxMode) -> Iterator[Place]:
         sandbox = Sandbox(SandboxSpec(mode, Path(folder) / "data", controllers=1), is_guarded=True)
         try:
             sandbox.up()
-            servers = sandbox.bootstrap_servers
-            names = [f"topic-{number:03}" for number in range(TOPICS)]
-            admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
-            futures = admin.create_topics(
-                [NewTopic(name, ROWS, 3) for name in names], request_timeout=CREATED_WITHIN_S
-            )
-            for made in futures.values():
-                made.result()
-            place = Place(
-                f"{TOPICS} topics, {_KIND[mode]}",
-                mode,
-                TOPICS * ROWS,
-                ROWS,
-                servers,
-                names[0],
-                sandbox.zookeeper or sandbox.bootstrap_controllers or "",
-                sandbox,
-            )
-            wait_until(place.is_in_sync, READY_S, "all replicas are in sync")
-            yield place
+            yield with_topics(sandbox, mode)
         finally:
             sandbox.down(deletes_data=True)
+
+
+def with_topics(sandbox: Sandbox, mode: SandboxMode) -> Place:
+    """Create the topics on three running brokers, and wait until they are in sync."""
+    servers = sandbox.bootstrap_servers
+    names = [f"topic-{number:03}" for number in range(TOPICS)]
+    admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
+    futures = admin.create_topics(
+        [NewTopic(name, ROWS, 3) for name in names], request_timeout=CREATED_WITHIN_S
+    )
+    for made in futures.values():
+        made.result()
+    place = Place(
+        f"{TOPICS} topics, {_KIND[mode]}",
+        mode,
+        TOPICS * ROWS,
+        ROWS,
+        servers,
+        names[0],
+        sandbox.zookeeper or sandbox.bootstrap_controllers or "",
+        sandbox,
+    )
+    wait_until(place.is_in_sync, READY_S, "all replicas are in sync")
+    return place
 
 
 @contextmanager

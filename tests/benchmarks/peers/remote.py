@@ -29,7 +29,7 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int
     with SlowLink(place.rtt_s) as link:
         link.route(place.coordinators)
         server = link.route(place.servers).split(",")[0]
-        for row, by_tool in _commands(place).items():
+        for row, by_tool in commands_by_row(place).items():
             commands = {}
             for name in filter(tools.__contains__, by_tool):
                 arguments, expected, times = by_tool[name]
@@ -39,7 +39,7 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int
             in_turn(commands, figures, row, runs)
 
 
-def _commands(place: Place) -> dict[str, dict[str, tuple[str, str, int]]]:
+def commands_by_row(place: Place) -> dict[str, dict[str, tuple[str, str, int]]]:
     """Return each tool's arguments by row, with a pattern and the number of times that it must be printed."""
     topic, rows, consume = place.first_topic, place.rows, f"-C -t {SEARCHED} -e -q -K : {NO_PAUSES}"
     return {

@@ -1,0 +1,139 @@
+"""The main commands and the console's first row on 200 topics that are 300 ms away, each beside kcat."""
+
+from __future__ import annotations
+
+import shlex
+import shutil
+import statistics
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Final
+
+import pytest
+
+from ktui import __version__
+from ktui.adapters.sandbox.security.secured_files import ADMIN, read_passwords
+from ktui.adapters.sandbox.spec import SandboxMode
+from tests.benchmarks.peers.commands import SEARCHED, fill
+from tests.benchmarks.peers.consoles import opened, until_first_row
+from tests.benchmarks.peers.exporters import make_groups
+from tests.benchmarks.peers.places import Place, with_topics
+from tests.benchmarks.peers.remote import RECORDS, commands_by_row
+from tests.benchmarks.peers.runs import Command, at_once, run
+from tests.benchmarks.peers.tools import Tool
+from tests.benchmarks.targets import judge
+from tests.integration.secured import Secured
+from tests.support.figures import Report
+from tests.support.network.slow_link import SlowLink
+from tests.support.programs.terminal import ktui
+
+KCAT: Final = shutil.which("kcat")
+pytestmark = [
+    pytest.mark.bench,
+    pytest.mark.timeout(900),
+    pytest.mark.skipif(KCAT is None, reason="kcat is not on PATH"),
+]
+
+ROUND_TRIP_S: Final = 0.3
+RUNS: Final = 5
+LIMIT_FACTOR: Final = 1.25
+"""How far a ratio may miss its target before the test fails."""
+
+
+@dataclass
+class Distant:
+    """A cluster behind a delaying proxy, with one bootstrap address for each listener."""
+
+    cluster: Secured
+    place: Place
+    link: SlowLink
+    plaintext: str
+    sasl_ssl: str
+
+    def seconds(self, tool: str, row: str, *options: str) -> float:
+        """Run a tool's command for a row of the comparison, and check its output."""
+        arguments, expected, times = commands_by_row(self.place)[row][tool]
+        program = shlex.join(ktui() if tool == "ktui" else [str(KCAT)])
+        connection = shlex.join(options or ("-b", self.plaintext))
+        line = f"{program} {arguments} {connection} <<< record && echo succeeded"
+        ran = run(Command(at_once([line]), expected, times))
+        assert not isinstance(ran, str), f"{tool} {arguments}: {ran}"
+        return ran.seconds
+
+    def first_row_s(self) -> float:
+        """Return the console's time to its first topic row with TLS and SCRAM."""
+        console = Tool("ktui", __version__, (*ktui(), "-c", str(self.cluster.way("scram-sha-512"))))
+        place = replace(self.place, servers=self.sasl_ssl)
+        with opened(console, place) as terminal:
+            return until_first_row(console, place, terminal)
+
+    def kcat_login(self) -> list[str]:
+        settings = {
+            "security.protocol": "SASL_SSL",
+            "ssl.ca.location": self.cluster.file("authority.pem"),
+            "sasl.mechanism": "SCRAM-SHA-512",
+            "sasl.username": ADMIN,
+            "sasl.password": read_passwords(self.cluster.folder, self.cluster.saved)[ADMIN],
+        }
+        return ["-b", self.sasl_ssl, *(f"-X{name}={value}" for name, value in settings.items())]
+
+
+@pytest.fixture(scope="module")
+def distant(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Distant]:
+    folder, state = tmp_path_factory.mktemp("distant"), tmp_path_factory.mktemp("state")
+    cluster = Secured(SandboxMode.KRAFT, folder, state, brokers=3)
+    try:
+        cluster.sandbox.up()
+        place = with_topics(cluster.sandbox, SandboxMode.KRAFT)
+        make_groups(place)
+        fill(place.servers, SEARCHED, 1, RECORDS)
+        with SlowLink(ROUND_TRIP_S) as link:
+            link.route(place.coordinators)
+            plaintext = link.route(place.servers)
+            sasl_ssl = link.route(cluster.at("SASL"), pem=cluster.file("server.pem"))
+            yield Distant(cluster, place, link, plaintext.split(",")[0], sasl_ssl.split(",")[0])
+    finally:
+        cluster.sandbox.down(deletes_data=True, at_once=True)
+
+
+def compare(
+    report: Report, link: SlowLink, name: str, tools: dict[str, Callable[[], float]], target: float
+) -> None:
+    """Run the tools in turn, and judge the ratio of their medians. The first round is not counted."""
+    seconds: dict[str, list[float]] = {tool: [] for tool in tools}
+    round_trips: dict[str, list[int]] = {tool: [] for tool in tools}
+    for _ in range(RUNS + 1):
+        for tool, measure in tools.items():
+            link.exchanges.clear()
+            seconds[tool].append(measure())
+            round_trips[tool].append(link.round_trips())
+    medians = {tool: statistics.median(taken[1:]) for tool, taken in seconds.items()}
+    for tool, median in medians.items():
+        report(f"{name}, {tool}", f"{median:.2f} s, {statistics.median(round_trips[tool][1:])} round trips")
+    judge(report, name, medians["ktui"] / medians["kcat"], target=target, limit=LIMIT_FACTOR * target)
+
+
+@pytest.mark.parametrize(
+    ("name", "row", "target"),
+    [
+        ("topic list", "remote_topics", 2.5),
+        ("topic describe", "remote_topic", 2.5),
+        ("produce", "remote_produce", 1.75),
+        ("last five records", "remote_tail", 1.2),
+    ],
+    ids=["list", "describe", "produce", "tail"],
+)
+def test_a_command_stays_close_to_kcat(
+    distant: Distant, report: Report, name: str, row: str, target: float
+) -> None:
+    tools: dict[str, Callable[[], float]] = {
+        tool: partial(distant.seconds, tool, row) for tool in ("ktui", "kcat")
+    }
+    compare(report, distant.link, name, tools, target)
+
+
+def test_the_first_topic_row_with_tls_and_scram_stays_close_to_kcat(distant: Distant, report: Report) -> None:
+    listing = partial(distant.seconds, "kcat", "remote_topics", *distant.kcat_login())
+    tools: dict[str, Callable[[], float]] = {"ktui": distant.first_row_s, "kcat": listing}
+    compare(report, distant.link, "first topic row with TLS and SCRAM", tools, 1.5)
