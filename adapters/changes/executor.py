@@ -44,7 +44,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common._last_attempt import LastAttempt
 from ktui.adapters.common._running_work import RunningWork, track
-from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.concurrency import _in_background, gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -148,20 +148,33 @@ class ChangeExecutor:
         context = PlanContext(
             self.admin, self._target, identity, self.snapshot(), self._principal, self.state_folder
         )
+        if operation._overlaps_checks:
+            draft, missing = await gather_pair(
+                self._draft(context, change), self._missing_permissions(change)
+            )
+        else:
+            draft = await self._draft(context, change)
+            missing = await self._missing_permissions(draft.change)
+        plan = self._complete_plan(draft, identity, missing)
+        reminder = self._last_attempt(plan.operation, plan.cluster_id, plan.subject).reminder()
+        return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
+
+    async def _draft(self, context: PlanContext, change: Change) -> PlanDraft:
+        operation = operation_for(change)
         try:
             with (
                 optional_reads_timeout(self._target.timeout_s),
                 shared_user_sources(context, operation.read_scope(change)),
             ):
-                draft = await operation.plan(context, change)
+                return await operation.plan(context, change)
         except AuthorizationError as error:
             raise _with_required_permissions(error, operation._documented_change(change)) from None
-        needs = operation.required_permissions(draft.change)
+
+    async def _missing_permissions(self, change: Change) -> tuple[GuardRefusal, ...]:
+        operation = operation_for(change)
+        needs = operation.required_permissions(change)
         with optional_reads_timeout(self._target.timeout_s):
-            missing = await missing_permissions(self.admin, needs, operation.not_done_text(draft.change))
-        plan = self._complete_plan(draft, identity, missing)
-        reminder = self._last_attempt(plan.operation, plan.cluster_id, plan.subject).reminder()
-        return plan if reminder is None else replace(plan, warnings=(reminder, *plan.warnings))
+            return await missing_permissions(self.admin, needs, operation.not_done_text(change))
 
     def _last_attempt(self, operation: str, cluster_id: str | None, subject: ChangeSubject) -> LastAttempt:
         return LastAttempt(self.state_folder, operation, cluster_id, subject.kind.value, *subject.names)
@@ -338,6 +351,15 @@ class ChangeExecutor:
 
         The cluster's identity is read again, because it may have changed since planning.
         """
+        if not OPERATIONS_BY_NAME[plan.operation]._overlaps_checks:
+            await self._check_guards(plan, typed)
+            await self._recheck(plan)
+            return
+        with _in_background(self._recheck(plan)) as recheck:
+            await self._check_guards(plan, typed)  # Its refusal takes precedence.
+            await recheck
+
+    async def _check_guards(self, plan: ChangePlan, typed: str | None) -> None:
         operation = OPERATIONS_BY_NAME[plan.operation]
         identity = await self._verified_identity(plan.change)
         is_internal = plan.impact is not None and plan.impact.is_internal
@@ -351,6 +373,9 @@ class ChangeExecutor:
         check_confirmation(
             operation.subject(plan.change), operation.done, operation.confirmation(plan.change), typed
         )
+
+    async def _recheck(self, plan: ChangePlan) -> None:
+        operation = OPERATIONS_BY_NAME[plan.operation]
         try:
             with optional_reads_timeout(self._target.timeout_s):
                 await operation.recheck(self.admin, plan.change)

@@ -213,7 +213,9 @@ class BrokerAdmin:
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
         """Create a buffered writer for the topic that respects its `max.message.bytes`, if that can be read."""
-        largest = unknown_to_none(await best_effort(self._max_message_bytes(topic.name)))
+        largest = topic._max_message_bytes
+        if largest is None:
+            largest = unknown_to_none(await best_effort(self._max_message_bytes(topic.name)))
         return BufferedWriter(Producer(self.client, timeout_s=self._timeout_s), topic, largest_batch=largest)
 
     async def _max_message_bytes(self, name: str) -> int | None:

@@ -186,6 +186,11 @@ class Operation(ABC, Generic[C]):
     """Whether the cluster can validate the change without applying it."""
     reads_snapshot: ClassVar[bool] = False
     """Whether `plan` reads `PlanContext.snapshot`. Only then does the CLI wait for the full cluster metadata."""
+    _overlaps_checks: ClassVar[bool] = False
+    """Whether planning leaves the required permissions as they are, and `recheck` only reads a broker's metadata.
+
+    Both then share a round trip with other reads.
+    """
     _has_journal: ClassVar[bool] = False
     """Whether the operation keeps its own record of an interrupted run, and explains it in the next plan."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Mapping
+from dataclasses import field
 from enum import IntEnum
 from typing import NamedTuple, TypeAlias
 
@@ -56,6 +57,8 @@ class TopicDescription:
     """The topic ID, or None if the broker does not report topic IDs (before Kafka 2.8)."""
     is_internal: bool
     partitions: tuple[Partition, ...]
+    _max_message_bytes: int | None = field(compare=False, default=None)
+    """The topic's max.message.bytes, if the caller has read it. Metadata does not report it."""
 
     @property
     def topic_partitions(self) -> list[TopicPartition]:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Iterable
+from collections.abc import Awaitable, Iterable, Iterator
+from contextlib import contextmanager
 from typing import Any, TypeVar
 
 T = TypeVar("T")
@@ -24,6 +25,17 @@ async def gather_pair(first: Awaitable[T], second: Awaitable[U]) -> tuple[T, U]:
     """Return both results, as `gather_all` does."""
     results: list[Any] = await gather_all((first, second))
     return results[0], results[1]
+
+
+@contextmanager
+def _in_background(work: Awaitable[T]) -> Iterator[asyncio.Future[T]]:
+    """Start work whose result the block may need. At its end, the work is cancelled, and an error is ignored."""
+    task = asyncio.ensure_future(work)
+    task.add_done_callback(lambda done: done.cancelled() or done.exception())
+    try:
+        yield task
+    finally:
+        task.cancel()
 
 
 async def shielded(future: asyncio.Future[T]) -> T:

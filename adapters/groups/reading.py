@@ -10,7 +10,7 @@ from typing import Any, Final, TypeVar
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.concurrency import gather_all, gather_pair
 from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
 from ktui.adapters.groups.history.offsets_topic import OFFSETS
 from ktui.adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListing, GroupType, Member
@@ -228,18 +228,21 @@ async def _find_consumers(
     """Do what `find_topic_consumers` does for several topics at once."""
     found: set[str] = set()
     reason: str | None = None
-    for kind in GroupType:
-        names = [group.name for group in groups if group.type is kind]
-        if not names:
-            continue
-        for name, result in (await fetch_group_offsets(link, kind, names, parts)).items():
+    by_type = {kind: [group for group in groups if group.type is kind] for kind in GroupType}
+    for offsets, assigned in await gather_all(
+        gather_pair(
+            fetch_group_offsets(link, kind, [group.name for group in same], parts),
+            _groups_assigned_to(link, kind, [g.name for g in same if g.state not in EMPTY_STATES], parts),
+        )
+        for kind, same in by_type.items()
+        if same
+    ):
+        found |= assigned
+        for name, result in offsets.items():
             if isinstance(result, AdapterError):
                 reason = str(result)
             elif any(key[0] in parts for key in result):
                 found.add(name)
-        live = [g.name for g in groups if g.type is kind and g.state not in EMPTY_STATES]
-        if live:
-            found |= await _groups_assigned_to(link, kind, live, parts)
     return found, reason
 
 
@@ -248,7 +251,7 @@ async def _groups_assigned_to(
 ) -> set[str]:
     """Return the names of the groups that have a member assigned to any of the topics."""
     try:
-        described = await describe_groups(link, kind, names)
+        described = await describe_groups(link, kind, names) if names else {}
     except NotSupportedError:
         return set()
     return {

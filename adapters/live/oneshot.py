@@ -23,6 +23,7 @@ from ktui.adapters.cluster.model import (
 from ktui.adapters.cluster.problems.brokers import check_cluster_mismatch
 from ktui.adapters.cluster.problems.node_states import without_down_controller
 from ktui.adapters.cluster.served_topics import ServedTopics
+from ktui.adapters.common.concurrency import _in_background
 from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
@@ -127,6 +128,19 @@ class OpenCluster:
         snapshot = self._publisher.snapshot()
         lacks_settings = self._cluster.poll.settings.has_failed and snapshot.topics.health.unjudged > 0
         return self._mark_partial(snapshot) if has_timed_out or lacks_settings else snapshot
+
+    async def _preliminary_snapshot(
+        self, complete: asyncio.Future[ClusterSnapshot]
+    ) -> ClusterSnapshot | None:
+        """Return a snapshot with the brokers and the scope's topics, to start reads that overlap the health checks.
+
+        Return None near the cluster, where that saves nothing. In ZooKeeper mode, a read that has to be repeated
+        could block one more broker, so the result is None too.
+        """
+        with _in_background(self.poll_state.is_oriented.wait()) as oriented:
+            await asyncio.wait((complete, oriented), return_when=asyncio.FIRST_COMPLETED)
+        snapshot = self.newest()
+        return snapshot if snapshot.mode is Mode.KRAFT and self.pool._pipelines_reads else None
 
     async def with_reachability(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Return the snapshot corrected by direct connection attempts to the brokers.

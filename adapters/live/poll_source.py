@@ -211,8 +211,11 @@ class PollSource:
         if self._find_brokers is not None:
             self.state.pool.set_bootstrap(await self._find_bootstrap_addresses(self._find_brokers))
         async with asyncio.TaskGroup() as group:
-            for poller in self._pollers:
-                group.create_task(poller.run(), name=f"ask for {poller.what}")
+            with self.state.pool._starting():
+                for poller in self._pollers:
+                    group.create_task(poller.run(), name=f"ask for {poller.what}")
+                if not self.state.target.live_log:
+                    await self.topics.first_round.wait()
             if self.state.scope.explains_stalls and self.controller not in self._pollers:
                 await self.kind.first_round.wait()
                 await asyncio.sleep(self.state.target.timeout_s * _STALL_FRACTION)

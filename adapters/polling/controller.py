@@ -294,6 +294,9 @@ class ControllerPoller(Poller):
         ]
         controllers = [*named, *self._endpoints.values(), *self._configured]
         up = self.state.up
+        if not (self._rounds or self.state.scope.follows_changes) and self.state.pool._pipelines_reads:
+            # The other brokers are still connecting, and cancelling their requests would close those connections.
+            up = self.state.nearest_first(up)[:1]
         shift = self._rounds % len(up) if up else 0
         self._rounds += 1
         return [*dict.fromkeys(controllers), *(up[shift:] + up[:shift])[:MAX_BROKERS_QUERIED]]

@@ -16,6 +16,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions, detect_mode
+from ktui.adapters.client.requests.cluster_id import _brokers_named_at_verification
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import list_reassignments
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
@@ -199,7 +200,11 @@ class ModePoller(EachBrokerPoller):
     async def poll(self) -> None:
         """Fetch the API versions of the brokers that are due, and report the cluster's mode and their releases."""
         if self.state.mode is Mode.UNKNOWN or not self.state.is_kind_told:
-            self._first_versions = await api_versions(self.state.any_broker())
+            link = self.state.any_broker()
+            if not self.state.scope.follows_changes:
+                await link.versions()
+                self._connect_ahead()
+            self._first_versions = await api_versions(link)
             self._report_mode(self._first_versions, None)
             await self.state.is_oriented.wait()
         brokers = self.state.up
@@ -209,6 +214,12 @@ class ModePoller(EachBrokerPoller):
         # This includes brokers that did not respond, so it does not count as hearing from the cluster.
         if self._releases:
             self.state.sink([VersionsInferred(self.state.stamp(), dict(self._releases))])
+
+    def _connect_ahead(self) -> None:
+        """Connect to the brokers of a small cluster a round trip before they are listed. All of them are polled."""
+        brokers = _brokers_named_at_verification(self.state.pool)
+        if len(brokers) <= _MAX_VERIFIED_BROKERS:
+            self.state.pool._connect_ahead(brokers, timeout_s=QUICK_TIMEOUT_S)
 
     def _polled_brokers(self) -> list[int]:
         """Include the brokers outside the scope where that is cheap: their addresses may lead to another cluster."""

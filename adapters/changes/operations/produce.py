@@ -189,6 +189,7 @@ class ProduceOperation(Operation[Produce]):
         ),
     )
     done = "written to"
+    _overlaps_checks = True
     fields = (
         Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
         KEY,
@@ -263,7 +264,9 @@ class ProduceOperation(Operation[Produce]):
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: Produce) -> ChangeEvidence:
         assert change.seen is not None
-        writer = await context.admin.writer(change.seen)
+        planned_limit = change.configs.get("max.message.bytes", "")
+        largest = int(planned_limit) if planned_limit.isdecimal() else None
+        writer = await context.admin.writer(replace(change.seen, _max_message_bytes=largest))
         try:
             await writer.start()
             context.report_sent(plan)

@@ -104,12 +104,14 @@ class PreferredEndpoints:
             """Connect once the earlier candidates are overdue. That wait does not count against this one."""
             earlier = candidates[: min(candidates.index(endpoint), _KNOWN_BEFORE_BOOTSTRAP)]
             paused_at = loop.time()
-            while any((each := other.supply.attempt(lane)) and each.is_on_schedule for other in earlier):  # noqa: ASYNC110
+            while any((each := other._attempt(lane)) and each.is_on_schedule for other in earlier):  # noqa: ASYNC110
                 await asyncio.sleep(RECHECK_S)
-            await endpoint.lane(lane).connect(deadline + loop.time() - paused_at, is_urgent=is_urgent)
+            await endpoint._connect(lane, deadline + loop.time() - paused_at, is_urgent=is_urgent)
             return endpoint
 
         attempts = [partial(connect, endpoint) for endpoint in candidates]
+        # In a pool that shares connections, these are opened for requests that are about to follow.
+        kept = [each.supply.attempt(lane) for each in candidates if each.supply.policy.shares_connections]
         try:
             winner = await first_success(
                 attempts, (ConnectError, NoResponseError), stagger_s=STAGGER_S, discard=lambda _: None
@@ -120,7 +122,7 @@ class PreferredEndpoints:
                 candidate.failed_at = now
             raise _combine_errors(candidates, group.exceptions) from None
         for candidate in candidates:
-            if candidate is not winner and (attempt := candidate.supply.attempt(lane)) is not None:
+            if candidate is not winner and (attempt := candidate._attempt(lane)) and attempt not in kept:
                 attempt.cancel_if_unused()
         return winner
 

@@ -13,6 +13,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from contextvars import ContextVar
 from dataclasses import replace
 from functools import partial
 from math import inf
@@ -73,6 +74,8 @@ _CLOSED_RETRY_DELAYS_S: Final = (0.05, 0.25)
 """These can be short, because a broker holds a connection that exceeds a rate quota before it closes it."""
 _MAX_TIMEOUTS_AHEAD: Final = 2 * MAX_LOGIN_ATTEMPTS
 """A login gives up if this many time out while it waits for its turn, which is two full rounds."""
+EARLY_REQUEST: Final[ContextVar[RawRequest | None]] = ContextVar("EARLY_REQUEST", default=None)
+"""The first request of the connection that the current task opens. Without SASL, it is sent with ApiVersions."""
 
 
 @method_aliases(answered="responded", try_other_reading="allow_other_encoding")
@@ -102,6 +105,7 @@ class ConnectionOpener:
         about the brokers.
         """
         self._login_timeouts: deque[tuple[float, ConnectError]] = deque(maxlen=_MAX_TIMEOUTS_AHEAD)
+        self._rejects_early_request: set[Address] = set()
         self._rereading = CredentialReloader(clock)
         self._tls_reloader = TlsReloader(clock, self._apply_tls)
         self._apply_security(security)
@@ -305,12 +309,17 @@ class ConnectionOpener:
             except OSError as error:  # every address failed, so no other attempt can get further
                 raise self._connect_error(address, error, ConnectStep.CONNECT, None) from None
             transport = Transport(address, self)
+            transport._early_request = early = self._early_request_for(address)
             try:
                 await transport.handshake(sock, progress)
             except BaseException:
                 transport.abort()
                 raise
-            return transport
+            if early is None or _is_supported(early, transport.ranges):
+                return transport
+            transport.abort()  # The node closes the connection when it reads the request.
+            self._rejects_early_request.add(address)
+            return await greet(opening)
 
         attempts = [
             partial(greet, opening) for opening in await self.openings.attempts_for(address, timeout_s)
@@ -322,6 +331,10 @@ class ConnectionOpener:
         except ExceptionGroup as group:
             error = group.exceptions[0]
             raise error from error.__cause__
+
+    def _early_request_for(self, address: Address) -> RawRequest | None:
+        is_possible = not self.security.protocol.has_sasl and address not in self._rejects_early_request
+        return EARLY_REQUEST.get() if is_possible else None
 
     def _timeout_error(
         self, address: Address, step: ConnectStep, transport: Transport | None, timeout_s: float
@@ -366,6 +379,11 @@ class ConnectionOpener:
         return error_class(str(address), ConnectStep.SASL, reason, classify_sasl_error(cause, self.security))
 
 
+def _is_supported(request: RawRequest, versions: Mapping[int, VersionRange]) -> bool:
+    offered = versions.get(request.api_key)
+    return offered is not None and offered.lowest <= request.version <= offered.highest
+
+
 @method_aliases(closed="wait_closed")
 class Connection:
     """An authenticated connection, whose responses arrive in the order of the requests. It wraps `Transport`."""
@@ -408,6 +426,11 @@ class Connection:
         return self.renew_at - time.monotonic() < min(3 * setup_s, (self.renew_at - self._opened_at) / 2)
 
     @property
+    def _early_request(self) -> RawRequest | None:
+        """The request that was sent with ApiVersions. `exchange` returns its response instead of sending it again."""
+        return self._transport._early_request
+
+    @property
     def partial_bytes(self) -> int:
         """The number of bytes that have arrived of an incomplete response."""
         return self._transport.frames.partial_bytes
@@ -423,8 +446,11 @@ class Connection:
         request. Raises ConnectionLostError, or ProtocolError for unexpected bytes.
         """
         sent_at = time.monotonic()
+        early = self._transport._take_early_response(request)
+        if early is not None:
+            sent_at = self._transport._early_sent_at
         try:
-            response: bytes = await self._transport.send(request)
+            response: bytes = await (self._transport.send(request) if early is None else early)
         except TRANSPORT_ERRORS as error:
             cause = unwrap_error(error)
             if isinstance(cause, UnexpectedBytesError | ProtocolError):

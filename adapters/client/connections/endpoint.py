@@ -2,14 +2,28 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
 
+from ktui.adapters.client.connections._pipeline import MIN_ROUND_TRIP_S, HeldUpError, Pipeline
+from ktui.adapters.client.connections.attempt import ConnectAttempt
 from ktui.adapters.client.connections.backoff import Backoff
+from ktui.adapters.client.connections.blocking.classify import may_block
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.connections.lane_connection import LaneConnection, LaneTraffic, OpenConnection
+from ktui.adapters.client.connections.lane_connection import (
+    _QUICK_LANES,
+    LaneConnection,
+    LaneRequest,
+    LaneTraffic,
+    OpenConnection,
+)
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.connections.supply import ConnectionSupply, ConnectPolicy
 from ktui.adapters.common.addresses import Address
 
@@ -40,6 +54,7 @@ class Endpoint:
             address, self._open_and_mark_reached, self.back_off, policy or ConnectPolicy(), idle_s
         )
         self._lanes: dict[Lane, LaneConnection] = {}
+        self._pipeline = Pipeline()
 
     def lane(self, lane: Lane) -> LaneConnection:
         """Return the connection for a lane, creating it on first use."""
@@ -56,6 +71,43 @@ class Endpoint:
                 supply=self.supply,
             )
         return self._lanes[lane]
+
+    async def _connect(self, lane: Lane, deadline: float, *, is_urgent: bool) -> Mapping[int, VersionRange]:
+        """Return the API versions of a connection that the lane can use. Raises ConnectError or NoResponseError."""
+        carrier = Lane.READ if self._may_join_reads(lane) else lane
+        return await self.lane(carrier).connect(deadline, is_urgent=is_urgent)
+
+    async def _request(self, lane: Lane, call: LaneRequest) -> bytes:
+        """Send a request over its lane's connection, or pipeline it with the other reads for a distant broker."""
+        if self._joins_reads(lane, call) or (lane is Lane.READ and self._pipeline.has_other_lanes):
+            reads, loop = self.lane(Lane.READ), asyncio.get_running_loop()
+            send = partial(reads.request, replace(call, may_be_slow=lane not in _QUICK_LANES))
+            started_at, connection = loop.time(), reads._connection
+            try:
+                return await self._pipeline.send(lane, send, self.supply._share_wait_s)
+            except HeldUpError:
+                if connection is not None:
+                    reads._retire(connection)
+                call = replace(call, deadline=call.deadline + loop.time() - started_at)
+        return await self.lane(lane).request(call)
+
+    def _attempt(self, lane: Lane) -> ConnectAttempt | None:
+        """Return the running connection attempt that the lane would wait for, if any."""
+        shared = self.supply.attempt(Lane.READ) if self._may_join_reads(lane) else None
+        return shared or self.supply.attempt(lane)
+
+    def _may_join_reads(self, lane: Lane) -> bool:
+        return self.supply.policy._may_join_reads(lane) and not self._pipeline.has_stalled
+
+    def _joins_reads(self, lane: Lane, call: LaneRequest) -> bool:
+        """Return whether to pipeline a request. One that can block without ZooKeeper is never pipelined."""
+        round_trip_s = self.supply.policy.network.round_trip_s(self.address)
+        if not self._may_join_reads(lane) or round_trip_s < MIN_ROUND_TRIP_S:
+            return False
+        reads = self.lane(Lane.READ)._connection
+        versions = self.supply.shared_versions() if reads is None else reads.versions
+        request = RawRequest(call.api_key, call.version, call.body, is_flexible=call.is_flexible)
+        return versions is not None and not may_block(versions, request)
 
     @property
     def is_connected(self) -> bool:

@@ -35,6 +35,10 @@ class ClusterIdentity:
 
     def __init__(self, read_id: ReadClusterId, expected: str | None = None) -> None:
         self._read_id = read_id
+        self._early_request: RawRequest | None = None
+        """The request of `read_id` in a version that nearly all brokers support, so that it needs no negotiation."""
+        self._last_metadata: tuple[int, bytes] | None = None
+        """The version and body of the last response that verified a broker. It also lists the other brokers."""
         self.is_expected = expected is not None
         """Whether the user named the id."""
         self.cluster_id = expected
@@ -63,6 +67,7 @@ class ClusterIdentity:
         Pools that keep the old identity, as running tails do, stay with the old cluster.
         """
         successor = ClusterIdentity(self._read_id)
+        successor._early_request = self._early_request
         successor.pin(cluster_id)
         return successor
 
@@ -77,7 +82,8 @@ class ClusterIdentity:
         response.
         """
         address, is_broker = connection.address, ApiKey.METADATA in connection.versions
-        found = await self._request_cluster_id(connection, deadline)
+        link = _DirectLink(connection)
+        found = await self._request_cluster_id(link, deadline)
         if found is None:
             # A controller accepts CreateTopics and the like, even where it does not report its cluster.
             connection.accepts_changes = is_broker
@@ -89,16 +95,18 @@ class ClusterIdentity:
             self._early_controllers[connection] = found
         elif (mismatch := self.mismatch(address, found)) is None:
             self.verified.add(address)
+            if is_broker:
+                self._last_metadata = link.response
         else:
             self.mismatches[address] = mismatch
             raise mismatch
 
-    async def _request_cluster_id(self, connection: Connection, deadline: float) -> str | None:
+    async def _request_cluster_id(self, link: _DirectLink, deadline: float) -> str | None:
         """Return the cluster ID that the node reports, if any. Raises ConnectError if the request fails."""
-        address, left_s = str(connection.address), deadline - asyncio.get_running_loop().time()
+        address, left_s = str(link.address), deadline - asyncio.get_running_loop().time()
         try:
             async with asyncio.timeout_at(deadline):
-                return await self._read_id(_DirectLink(connection))
+                return await self._read_id(link)
         except TimeoutError:
             reason = f"no response within {max(left_s, 0):.3g} s"
             raise ConnectError(address, ConnectStep.PROTOCOL, reason, FailureKind.TIMEOUT) from None
@@ -112,9 +120,19 @@ class _DirectLink:
 
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
+        self.address = connection.address
+        self.response: tuple[int, bytes] | None = None
+        """The version and body of the last response."""
 
     async def versions(self) -> Mapping[int, VersionRange]:
-        return self._connection.versions
+        """Return the node's versions, but only the version that was used for a request that is already sent."""
+        if (early := self._connection._early_request) is None:
+            return self._connection.versions
+        return {**self._connection.versions, early.api_key: VersionRange(early.version, early.version)}
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        return await self._connection.exchange(RawRequest(api_key, version, body, is_flexible=is_flexible))
+        request = self._connection._early_request
+        if request is None or (request.api_key, request.version, request.body) != (api_key, version, body):
+            request = RawRequest(api_key, version, body, is_flexible=is_flexible)
+        self.response = version, await self._connection.exchange(request)
+        return self.response[1]

@@ -83,6 +83,8 @@ class LaneRequest:
     """Whether the caller can turn to another broker if the request is withheld from this one."""
     timeout_s: float | None = None
     """How long the node may be silent after the request is sent. By default, the time left until `deadline`."""
+    may_be_slow: bool = False
+    """Whether the request comes from a slower lane than the one that sends it, and says nothing about the network."""
 
 
 class _SilenceError(Exception):
@@ -273,7 +275,7 @@ class LaneConnection:
         The guard needs a connection to itself, because another request's timeout must not cost it a late response.
         """
         return (
-            self._supply.policy.shares_connections
+            self._supply.policy._may_join_reads(self._lane)
             and self._lane in _PIPELINED_LANES
             and not may_block(connection.versions, request)
         )
@@ -300,13 +302,13 @@ class LaneConnection:
         permit = await self._admit(connection, request, call, timeout_s)
         deadline = ResponseDeadline(connection, self._network, timeout_s, len(call.body))
         self._node.awaited.append(connection)
-        has_response = False
+        has_response, is_quick = False, self._lane in _QUICK_LANES and not call.may_be_slow
         try:
             async with sliding_timeout(deadline):
                 response = await self._send_and_receive(connection, request, permit)
             has_response = True
         except TimeoutError:
-            if self._lane in _QUICK_LANES and permit is None:
+            if is_quick and permit is None:
                 self._node.record_timeout(timeout_s)
             raise _SilenceError(f"{self._address}: {deadline.reason}") from None
         finally:
@@ -317,7 +319,7 @@ class LaneConnection:
             if not (has_response and is_current) and not continues:
                 self._retire(connection)
         self._last_contact_at = connection.responded_at
-        self._node.record_response(connection.round_trip_s if self._lane in _QUICK_LANES else None)
+        self._node.record_response(connection.round_trip_s if is_quick else None)
         if self._lane in (Lane.FETCH, Lane.ADMIN):
             connection.muted_until = self._last_contact_at + throttle_s(request, response)
         self._traffic.requests += 1

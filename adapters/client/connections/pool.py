@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from types import MappingProxyType
@@ -13,10 +13,11 @@ from weakref import WeakSet
 
 from ktui.adapters.authentication.certificate_validity import CertificateValidity
 from ktui.adapters.authentication.security import PLAINTEXT, Security
+from ktui.adapters.client.connections._pipeline import MIN_ROUND_TRIP_S
 from ktui.adapters.client.connections.any_broker import PreferredEndpoints
 from ktui.adapters.client.connections.attempt import ConnectAttempt
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBrokerError
-from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
+from ktui.adapters.client.connections.connection import EARLY_REQUEST, Connection, ConnectionOpener
 from ktui.adapters.client.connections.endpoint import Endpoint
 from ktui.adapters.client.connections.identity import ClusterIdentity
 from ktui.adapters.client.connections.lane import Lane
@@ -100,6 +101,11 @@ class BrokerPool:
     def shares_connections(self, value: bool) -> None:
         self._policy.shares_connections = value
 
+    @property
+    def _pipelines_reads(self) -> bool:
+        """Whether the reads of all lanes share round trips, which makes it cheap to send them early."""
+        return self.shares_connections and self.network.round_trip_s() >= MIN_ROUND_TRIP_S
+
     def round_trip_s(self, node: int | Address) -> float | None:
         """Return a node's measured round-trip time, or None if it has never responded."""
         address = self.address_of(node)
@@ -181,6 +187,23 @@ class BrokerPool:
         addresses = {*self._bootstrap} - {*self._known.values()}
         addresses.update(filter(None, map(self.address_of, with_brokers)))
         await asyncio.gather(*map(connect, addresses - self._tried))
+
+    def _connect_ahead(self, brokers: Mapping[int, Address], *, timeout_s: float) -> None:
+        """Start connecting to the brokers that the first connection has named, before any request needs them."""
+        if brokers and not self._known:
+            self.learn(brokers)
+            for endpoint in self._endpoints_for(brokers.values()):
+                if not endpoint.was_reached:
+                    endpoint.supply.prepare(Lane.READ, timeout_s)
+
+    @contextmanager
+    def _starting(self) -> Iterator[None]:
+        """Let Metadata for all topics use the first connection during the block, and not wait for a second login."""
+        self._policy._is_starting = True
+        try:
+            yield
+        finally:
+            self._policy._is_starting = False
 
     def mismatches(self, brokers: Iterable[int]) -> Mapping[Address, ClusterMismatchError]:
         """Return the bootstrap addresses, and the addresses of these brokers, that led to another cluster."""
@@ -398,6 +421,7 @@ class BrokerPool:
         """Open a connection and verify its cluster ID."""
         is_broker = address in self._bootstrap or address in self._last_addresses.values()
         connection: Connection | None = None
+        EARLY_REQUEST.set(self.identity._early_request if self.identity and is_broker else None)
         try:
             connection = await self._connector.open(address, timeout_s=timeout_s, is_broker=is_broker)
             verified = None
@@ -449,8 +473,8 @@ class NodeLink:
 
     async def versions(self) -> Mapping[int, VersionRange]:
         try:
-            lane = self._endpoint().lane(self._lane)
-            return await lane.connect(_deadline(self._timeout_s), is_urgent=self._is_urgent)
+            deadline = _deadline(self._timeout_s)
+            return await self._endpoint()._connect(self._lane, deadline, is_urgent=self._is_urgent)
         except ConnectError as failure:
             raise self._pool.explain(failure, self._node) from None
 
@@ -465,7 +489,7 @@ class NodeLink:
             timeout_s=self._timeout_s,
         )
         try:
-            return await self._endpoint().lane(self._lane).request(call)
+            return await self._endpoint()._request(self._lane, call)
         except ConnectError as failure:
             raise self._pool.explain(failure, self._node) from None
 
@@ -501,7 +525,7 @@ class AnyLink:
     async def versions(self) -> Mapping[int, VersionRange]:
         return await self._send_with_failover(
             _deadline(self._timeout_s),
-            lambda endpoint, deadline: endpoint.lane(self._lane).connect(deadline, is_urgent=self._is_urgent),
+            lambda endpoint, deadline: endpoint._connect(self._lane, deadline, is_urgent=self._is_urgent),
         )
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
@@ -518,7 +542,7 @@ class AnyLink:
         )
         try:
             return await self._send_with_failover(
-                deadline, lambda endpoint, due: endpoint.lane(self._lane).request(replace(call, deadline=due))
+                deadline, lambda endpoint, due: endpoint._request(self._lane, replace(call, deadline=due))
             )
         except WithheldFromBrokerError as error:
             withheld = error
@@ -548,7 +572,7 @@ class AnyLink:
     async def _request_at(self, endpoint: Endpoint, call: LaneRequest) -> bytes:
         """Send the request to a specific endpoint, and mark the endpoint as failed if it cannot be reached."""
         try:
-            return await endpoint.lane(self._lane).request(call)
+            return await endpoint._request(self._lane, call)
         except NotSupportedError as error:
             raise NoResponseError(str(error)) from None  # the version was negotiated with another broker
         except (ConnectError, NoResponseError):

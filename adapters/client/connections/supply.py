@@ -10,6 +10,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.authentication.login_limiter import HAS_LOGIN_PRIORITY
+from ktui.adapters.client.connections._pipeline import READ_LANES
 from ktui.adapters.client.connections.attempt import MIN_ATTEMPT_S, ConnectAttempt
 from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.connection import Connection
@@ -36,6 +37,14 @@ class ConnectPolicy:
     shares_connections: bool = False
     borrow: Callable[[Address], Connection | None] = lambda _: None
     """A function that takes an idle connection from another pool."""
+    _is_starting: bool = False
+    """Whether a pool that shares nothing else still waits for its first Metadata response for all topics."""
+
+    def _may_join_reads(self, lane: Lane) -> bool:
+        """Return whether a lane may use the READ lane's connection."""
+        if self.shares_connections:
+            return lane in READ_LANES
+        return self._is_starting and lane in (Lane.READ, Lane.WHOLE)
 
 
 class ConnectionSupply:
@@ -73,14 +82,19 @@ class ConnectionSupply:
                     return connection.versions
         return None
 
+    @property
+    def _share_wait_s(self) -> float:
+        """How long a lane waits for another lane's request before it opens its own connection."""
+        round_trip_s = self.policy.network.round_trip_s(self._address)
+        return max(_SHARE_WAIT_ROUND_TRIPS * round_trip_s, _MIN_SHARE_WAIT_S)
+
     async def acquire(self, lane: Lane, deadline: float, *, is_urgent: bool) -> Connection:
         """Return a verified connection for a lane to own. Raises ConnectError or NoResponseError."""
-        loop, network = asyncio.get_running_loop(), self.policy.network
+        loop = asyncio.get_running_loop()
         timeout_s, share_until = deadline - loop.time(), None
         while (connection := self._take(lane)) is None:
             if self.shared_versions() is not None:
-                wait_s = _SHARE_WAIT_ROUND_TRIPS * network.round_trip_s(self._address)
-                share_until = share_until or loop.time() + max(wait_s, _MIN_SHARE_WAIT_S)
+                share_until = share_until or loop.time() + self._share_wait_s
                 if loop.time() < share_until:
                     await asyncio.wait([self._next_change()], timeout=share_until - loop.time())
                     continue

@@ -6,6 +6,7 @@ import asyncio
 import logging
 import socket
 import ssl
+import time
 import weakref
 from collections.abc import Awaitable
 from functools import partial
@@ -105,6 +106,10 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._ended_by: BaseException | None = None
         self._max_response_bytes = _MAX_HANDSHAKE_BYTES
         self._response_count = 0
+        self._early_request: RawRequest | None = None
+        """A request to send right behind ApiVersions, until its response is taken."""
+        self._early_response: asyncio.Future[bytes] | None = None
+        self._early_sent_at = 0.0
         self.came_at = 0.0
         """The time at which the last response arrived."""
         self.ranges: dict[int, VersionRange] = {}
@@ -164,9 +169,20 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     async def _do_version_lookup(self) -> None:
         """Send ApiVersions v0 and store the node's supported versions."""
-        body = await self.send(RawRequest(API_VERSIONS, 0, b"", is_flexible=False))
-        self.ranges = decode_versions(body)
+        versions = self.send(RawRequest(API_VERSIONS, 0, b"", is_flexible=False))
+        if self._early_request is not None:
+            self._early_sent_at = time.monotonic()
+            self._early_response = asyncio.ensure_future(super().send(self._early_request))
+            self._early_response.add_done_callback(lambda done: done.cancelled() or done.exception())
+        self.ranges = decode_versions(await versions)
         self._versions = dict(self.ranges)
+
+    def _take_early_response(self, request: RawRequest) -> Awaitable[bytes] | None:
+        """Return an awaitable for the response if this is the request that was sent with ApiVersions."""
+        if request is not self._early_request or self._early_response is None:
+            return None
+        response, self._early_request, self._early_response = self._early_response, None, None
+        return self._track_response(response)
 
     def send(self, request: Any, expect_response: bool = True) -> Awaitable[Any]:
         """Send a request, and return an awaitable for its response."""

@@ -7,12 +7,16 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.identity import ClusterIdentity
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
-from ktui.adapters.client.requests.metadata.header import read_header
+from ktui.adapters.client.requests.metadata.header import MetadataHeader, read_header
 from ktui.adapters.client.requests.metadata.layout import metadata_layout
-from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.metadata.request import encode_metadata, fetch_metadata
+from ktui.adapters.common.addresses import Address
 
 _FIRST_VERSION_WITH_ID = 2
+_COMMON_VERSION = 4
+"""The Metadata version that every broker from Kafka 0.11 to 4.x supports."""
 
 
 async def read_cluster_id(link: Link) -> str | None:
@@ -29,14 +33,27 @@ async def read_cluster_id(link: Link) -> str | None:
     if not await supports(link, ApiKey.METADATA, _FIRST_VERSION_WITH_ID):
         return None
     raw = await fetch_metadata(link, [])
-    layout = metadata_layout(raw.version)
+    return _decode_header(raw.version, raw.data).cluster_id or None
+
+
+def _brokers_named_at_verification(pool: BrokerPool) -> dict[int, Address]:
+    """Return the live brokers in the response that last verified a connection, without sending a request."""
+    response = None if pool.identity is None else pool.identity._last_metadata
+    brokers = () if response is None else _decode_header(*response).brokers
+    return {broker.id: Address(broker.host, broker.port) for broker in brokers}
+
+
+def _decode_header(version: int, response: bytes) -> MetadataHeader:
+    layout = metadata_layout(version)
     with decoding("Metadata"):
-        return read_header(WireReader(raw.data, is_flexible=layout.is_flexible), layout).cluster_id or None
+        return read_header(WireReader(response, is_flexible=layout.is_flexible), layout)
 
 
 def verified_pool(target: ConnectionConfig) -> BrokerPool:
     """Return a pool for the target's brokers that verifies the cluster id of every connection. Raises ConfigError."""
     identity = ClusterIdentity(read_cluster_id, target.expect_cluster_id)
+    body = encode_metadata(_COMMON_VERSION, [])
+    identity._early_request = RawRequest(ApiKey.METADATA, _COMMON_VERSION, body, is_flexible=False)
     return BrokerPool(
         target.bootstrap_servers,
         target.security_for_brokers(),

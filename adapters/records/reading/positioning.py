@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import assert_never
 
 from ktui.adapters.client._time_lookup.results import (
@@ -15,6 +16,7 @@ from ktui.adapters.client._time_lookup.results import (
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -145,12 +147,13 @@ async def _list_end_offsets(
     listed_at: dict[int, float] = {}
 
     async def list_on(leader: int, partitions: list[int]) -> None:
-        ends = await lookup.offsets(dict.fromkeys(partitions, leader), OffsetSpec.LATEST, lane=lane)
+        list_ends = partial(lookup.offsets, dict.fromkeys(partitions, leader), OffsetSpec.LATEST, lane=lane)
+        if reads_committed:  # A link keeps its requests in order.
+            ends, stable = await gather_pair(list_ends(), list_ends(reads_committed=True))
+        else:
+            ends = stable = await list_ends()
         watermarks.update(ends)
-        if reads_committed:
-            responsive = {key: leader for key, end in ends.items() if isinstance(end, int)}
-            ends = await lookup.offsets(responsive, OffsetSpec.LATEST, reads_committed=True, lane=lane)
-        readable.update(ends)
+        readable.update(stable)
         listed_at.update(dict.fromkeys(partitions, asyncio.get_running_loop().time()))
 
     await asyncio.gather(*(list_on(*share) for share in _by_leader(leaders, leaders).items()))

@@ -7,7 +7,6 @@ import asyncio
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.requests.metadata.request import encode_metadata
 from ktui.adapters.common.errors import ConnectError
 from ktui.adapters.polling.head_start import prefetch_metadata
 from tests.adapters.client.connections.stub import METADATA, Stub, running
@@ -15,8 +14,8 @@ from tests.adapters.client.requests.metadata.answers import answer
 from tests.support.patience import PATIENCE_S
 from tests.test_import_hygiene import REPORT, loaded_by
 
-ID_REQUEST = encode_metadata(13, [])
-NO_TOPICS = b"\0" + answer(13, [])
+ID_VERSION = 4
+NO_TOPICS = answer(ID_VERSION, [])
 ASK = f"""
 import asyncio, sys
 from ktui.adapters.common.addresses import parse_addresses
@@ -35,7 +34,7 @@ asyncio.run(ask())
 async def test_the_question_is_on_its_way_when_it_returns() -> None:
     request_seen = asyncio.Event()
     stub = Stub(
-        {METADATA: lambda request: NO_TOPICS if request.tail.endswith(ID_REQUEST) else request_seen.set()}
+        {METADATA: lambda request: NO_TOPICS if request.version == ID_VERSION else request_seen.set()}
     )
     async with running(stub):
         ahead = await prefetch_metadata(ConnectionConfig(bootstrap_servers=(stub.address,)))

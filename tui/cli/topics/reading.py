@@ -15,7 +15,7 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import VERSIONS, ClusterSnapshot, ReadFailure
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.concurrency import _in_background, gather_pair
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
@@ -45,6 +45,7 @@ _CSV_COLUMNS: Final = (
 )
 _CSV_RATE_COLUMNS: Final = ("rates.messages_per_s", "rates.bytes_per_s", "rates.method")
 _CSV_PARTITION_COLUMNS: Final = ("topic", "partition", "leader", "replicas", "isr", "min_isr", "class")
+_Details = tuple[list[TopicDetails], Mapping[str, TopicUsers]]
 
 
 @frozen
@@ -166,13 +167,9 @@ async def describe_topics(
     """Print the details of the named topics, report any that do not exist, and return the exit code."""
     scope = Scope(frozenset(names))
     async with open_cluster(target, with_log_dirs=True, with_settings=True, scope=scope) as cluster:
-        snapshot = await _read_snapshot(cluster)
         unique_names = list(dict.fromkeys(names))
-        topics = [found for name in unique_names if (found := snapshot.topics.get(name)) is not None]
-        details, users = await gather_pair(
-            fetch_details_of_topics(cluster.pool, topics, timeout_s=target.timeout_s),
-            _find_users(cluster, target, snapshot, topics),
-        )
+        snapshot, (details, users) = await _read_with_details(cluster, target, unique_names)
+        topics = _existing(snapshot, unique_names)
         described = list(zip(topics, details, strict=True))
         missing = [name for name in unique_names if snapshot.topics.get(name) is None]
         errors = await _missing_topic_errors(cluster, missing) if missing else ()
@@ -191,13 +188,44 @@ async def describe_topics(
     return ExitCode.REFUSED if missing and not if_exists else ExitCode.DONE
 
 
-async def _find_users(
-    cluster: OpenCluster, target: ConnectionConfig, snapshot: ClusterSnapshot, topics: Sequence[Topic]
-) -> Mapping[str, TopicUsers]:
+async def _read_with_details(
+    cluster: OpenCluster, target: ConnectionConfig, names: Sequence[str]
+) -> tuple[ClusterSnapshot, _Details]:
+    """Read the snapshot, and the details of those of the topics that exist.
+
+    Far from the cluster, the details do not wait for the health checks, and are read again if those correct the
+    leaders or brokers.
+    """
+    with _in_background(_read_snapshot(cluster)) as reading:
+        if (first := await cluster._preliminary_snapshot(reading)) is not None:
+            with _in_background(_read_details(cluster, target, first, names)) as details:
+                if _routing(await reading, names) == _routing(first, names):
+                    return reading.result(), await details
+        snapshot = await reading
+    return snapshot, await _read_details(cluster, target, snapshot, names)
+
+
+def _existing(snapshot: ClusterSnapshot, names: Iterable[str]) -> list[Topic]:
+    return [topic for name in names if (topic := snapshot.topics.get(name)) is not None]
+
+
+def _routing(snapshot: ClusterSnapshot, names: Iterable[str]) -> object:
+    """Return the part of a snapshot that decides which brokers are queried for the details."""
+    topics = [(topic.name, topic.id, topic.table) for topic in _existing(snapshot, names)]
+    return topics, [(broker.id, broker.state) for broker in snapshot.brokers]
+
+
+async def _read_details(
+    cluster: OpenCluster, target: ConnectionConfig, snapshot: ClusterSnapshot, names: Iterable[str]
+) -> _Details:
     # Imported lazily, because `topic list` does not need the modules that read groups.
     from ktui.adapters._topic_users.quick import find_topic_users
 
-    return await find_topic_users(cluster.pool, target, snapshot, topics)
+    topics = _existing(snapshot, names)
+    return await gather_pair(
+        fetch_details_of_topics(cluster.pool, topics, timeout_s=target.timeout_s),
+        find_topic_users(cluster.pool, target, snapshot, topics),
+    )
 
 
 async def _missing_topic_errors(cluster: OpenCluster, missing: Sequence[str]) -> list[str]:

@@ -19,7 +19,7 @@ from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.client.requests.metadata.request import encode_metadata
 from ktui.adapters.common.errors import ClusterMismatchError, ConnectError
 from tests.adapters.client.connections.scripted_link import response
-from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA, Stub, running
+from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA, Answer, Asked, Stub, running
 from tests.adapters.client.requests.metadata.answers import answer
 from tests.support.patience import PATIENCE_S
 
@@ -27,8 +27,8 @@ NO_TAGS = b"\0"
 CLUSTER_AUTHORIZATION_FAILED = 31
 
 
-def metadata_of(cluster_id: str | None) -> bytes:
-    return NO_TAGS + answer(13, [], cluster_id=cluster_id)
+def metadata_of(cluster_id: str | None) -> Answer:
+    return lambda asked: NO_TAGS * (asked.version >= 9) + answer(asked.version, [], cluster_id=cluster_id)
 
 
 def broker(cluster_id: str | None) -> Stub:
@@ -73,7 +73,35 @@ async def test_an_advertised_address_of_another_cluster_gets_only_the_id_request
             await send(pool.link(1, lane, timeout_s=PATIENCE_S))
     assert str(raised.value) == f"{other.address} (advertised by broker 1) belongs to cluster B, not A"
     assert other.keys() == [METADATA]
-    assert other.asked[-1].tail.endswith(encode_metadata(13, []))
+    assert other.asked[-1].tail.endswith(encode_metadata(4, []))
+
+
+async def test_the_id_request_is_sent_without_waiting_for_the_versions() -> None:
+    stub = broker("A")
+    stub.is_hung = True
+    async with pool_of(stub) as pool:
+        sending = asyncio.create_task(send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S)))
+        async with asyncio.timeout(PATIENCE_S):
+            while not stub.keys():  # noqa: ASYNC110
+                await asyncio.sleep(0.01)
+        sending.cancel()
+    assert [each.api_key for each in stub.asked] == [ApiKey.API_VERSIONS, METADATA]
+
+
+@pytest.mark.parametrize(("versions", "negotiated"), [((0, 2), 2), ((5, 13), 13)], ids=["older", "newer"])
+async def test_a_broker_without_the_common_metadata_version_is_verified_on_a_second_connection(
+    versions: tuple[int, int], negotiated: int
+) -> None:
+    def reject_version_4(asked: Asked) -> bytes | None:
+        return None if asked.version == 4 else metadata_of("B")(asked)
+
+    other = Stub({METADATA: reject_version_4}, versions={METADATA: versions})
+    async with pool_of(broker("A"), advertised=other) as pool:
+        for _ in range(2):
+            with pytest.raises(ClusterMismatchError):
+                await pool.open(1, timeout_s=PATIENCE_S)
+    sent = [(each.connection, each.version) for each in other.asked if each.api_key == METADATA]
+    assert sent == [(1, 4), (2, negotiated), (3, negotiated)]
 
 
 async def test_connections_of_the_producer_and_of_sibling_pools_are_verified() -> None:
@@ -153,7 +181,8 @@ async def test_a_listener_that_requires_authentication_fails_at_the_sasl_step() 
 
 async def test_a_controller_of_another_cluster_is_not_read() -> None:
     other = controller("B")
-    async with pool_of(broker("A"), advertised=other) as pool:
+    async with running(other), pool_of(broker("A")) as pool:
+        await pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S).versions()
         with pytest.raises(ClusterMismatchError):
             await send(pool.link(other.address, Lane.LOG, timeout_s=PATIENCE_S))
     assert other.keys() == [ApiKey.DESCRIBE_CLUSTER]

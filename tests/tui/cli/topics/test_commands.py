@@ -78,6 +78,9 @@ class FakeCluster:
         self.snapshots += 1
         return SNAPSHOT
 
+    async def _preliminary_snapshot(self, complete: object) -> None:
+        """The cluster is not distant."""
+
     async def topic_names(self) -> list[str]:
         return [topic.name for topic in TOPICS]
 

@@ -1,0 +1,222 @@
+"""The sequential round trips and every request of the main commands, on a distant cluster and the simulated clock."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.authentication.client_properties import parse_security
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.decoded_text import TextForm
+from ktui.adapters.common.errors import GuardError, WrongClusterError
+from ktui.adapters.live.oneshot import open_cluster
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import LastRecords
+from ktui.adapters.records.writing.lines import TextLineParser
+from ktui.tui.cli.records.produce_runner import produce_lines
+from ktui.tui.cli.records.tail_runner import tail_topic
+from ktui.tui.cli.topics.reading import TopicListOptions, describe_topics, list_topics
+from tests.support.network.simulated_cluster import GROUP, RECORDS, TOPICS, SimulatedCluster
+
+SASL_PLAIN = """
+security.protocol=SASL_PLAINTEXT
+sasl.mechanism=PLAIN
+sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="s3cret";
+"""
+
+
+@pytest.fixture
+def cluster() -> SimulatedCluster:
+    return SimulatedCluster()
+
+
+@pytest.fixture
+def one_input_line() -> Iterator[None]:
+    saved, (reading, writing) = os.dup(0), os.pipe()
+    os.write(writing, b"record\n")
+    os.dup2(reading, 0)
+    os.close(writing)
+    os.close(reading)
+    yield
+    os.dup2(saved, 0)
+    os.close(saved)
+
+
+def produce(cluster: SimulatedCluster) -> Any:
+    lines = TextLineParser(None, None, (), 0)
+    return produce_lines(cluster.target, "orders", lines, largest_record=1_000, as_json=True)
+
+
+def test_topic_list_takes_five_round_trips(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    result = cluster.run(list_topics(cluster.target, TopicListOptions(as_json=True)), monkeypatch)
+    topics = json.loads(capfd.readouterr().out)["topics"]
+    assert [(each["name"], each["min_isr"], each["size_bytes"]) for each in topics] == [
+        ("audit", 2, 100),
+        ("orders", 2, 300),
+    ]
+    assert (result, cluster.connections) == ((0, 5), 3)
+    assert cluster.counts() == {
+        "ApiVersions": 4,
+        "DescribeCluster": 2,
+        "DescribeConfigs": 4,
+        "DescribeLogDirs": 3,
+        "DescribeQuorum": 2,
+        "ListPartitionReassignments": 1,
+        "Metadata": 4,
+    }
+
+
+@pytest.mark.parametrize(
+    ("name", "users", "round_trips", "other_requests"),
+    [
+        (
+            "audit",
+            [],
+            6,
+            {"ApiVersions": 4, "DescribeCluster": 3, "DescribeQuorum": 2, "ListOffsets": 2, "OffsetFetch": 1},
+        ),
+        (
+            "orders",
+            [GROUP],
+            7,
+            {
+                "ApiVersions": 5,
+                "DescribeCluster": 4,
+                "DescribeQuorum": 3,
+                "ListOffsets": 6,
+                "OffsetFetch": 2,
+                "DescribeGroups": 1,
+            },
+        ),
+    ],
+    ids=["unused", "consumed"],
+)
+def test_topic_describe_finds_the_users_during_the_health_checks(
+    cluster: SimulatedCluster,
+    monkeypatch: pytest.MonkeyPatch,
+    capfd: pytest.CaptureFixture[str],
+    name: str,
+    users: list[str],
+    round_trips: int,
+    other_requests: dict[str, int],
+) -> None:
+    result = cluster.run(describe_topics(cluster.target, [name], as_json=True), monkeypatch)
+    (topic,) = json.loads(capfd.readouterr().out)["topics"]
+    assert [partition["latest"] for partition in topic["partitions"]] == [RECORDS] * len(TOPICS[name])
+    assert ([user["name"] for user in topic["users"]], topic["users_not_checked"]) == (users, [])
+    assert (result, cluster.connections) == ((0, round_trips), 3)
+    assert cluster.counts() == {
+        "DescribeConfigs": 5,
+        "DescribeLogDirs": 3,
+        "DescribeTopicPartitions": 2,
+        "ListGroups": 3,
+        "ListPartitionReassignments": 1,
+        "Metadata": 4,
+        **other_requests,
+    }
+
+
+@pytest.mark.usefixtures("one_input_line")
+def test_produce_takes_eight_round_trips(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    result = cluster.run(produce(cluster), monkeypatch)
+    assert json.loads(capfd.readouterr().out)["records"] == 1
+    assert (result, cluster.connections) == ((0, 8), 3)
+    assert cluster.counts() == {
+        "ApiVersions": 6,
+        "DescribeCluster": 1,
+        "DescribeConfigs": 1,
+        "InitProducerId": 1,
+        "Metadata": 8,
+        "Produce": 1,
+    }
+
+
+def test_the_last_five_records_take_six_round_trips(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    spec = TailSpec("audit", LastRecords(5), follows=False)
+    result = cluster.run(tail_topic(cluster.target, spec, as_json=True, key_form=TextForm.TEXT), monkeypatch)
+    assert [json.loads(line)["offset"] for line in capfd.readouterr().out.splitlines()] == [5, 6, 7, 8, 9]
+    assert (result, cluster.connections) == ((0, 6), 1)
+    assert cluster.counts() == {"ApiVersions": 1, "Fetch": 2, "ListOffsets": 3, "Metadata": 2}
+
+
+def test_the_console_gets_its_topics_one_round_trip_after_the_first_connection_is_verified(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    target = replace(cluster.target, security=parse_security(SASL_PLAIN, "client.properties"))
+
+    async def first_topics() -> ClusterSnapshot:
+        async with open_cluster(target, with_settings=True, with_timeline=False) as opened:
+            return await opened.connected()
+
+    snapshot, round_trips = cluster.run(first_topics(), monkeypatch)
+    assert ({topic.name for topic in snapshot.topics}, round_trips) == (TOPICS.keys(), 6)
+    sent = Counter(request.api for request in cluster.requests if request.sent_at < 5.5)
+    assert sent == {
+        "ApiVersions": 2,
+        "SaslHandshake": 1,
+        "SaslAuthenticate": 1,
+        "Metadata": 2,
+        "DescribeCluster": 1,
+    }
+
+
+def test_the_console_has_a_connection_for_each_lane_after_its_start(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def poll_for_a_while() -> None:
+        async with open_cluster(cluster.target, with_timeline=False, with_log_dirs=True):
+            await asyncio.sleep(10)
+
+    cluster.run(poll_for_a_while(), monkeypatch)
+    later = [request for request in cluster.requests if request.sent_at > 15]
+    topics, brokers = (
+        {each.connection for each in later if each.api == api} for api in ("Metadata", "DescribeCluster")
+    )
+    assert (len(topics), len(brokers), topics & brokers) == (1, 1, set())
+
+
+@pytest.mark.parametrize(
+    "api", [ApiKey.DESCRIBE_QUORUM, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.LIST_GROUPS], ids=lambda api: api.title
+)
+def test_a_request_without_a_response_does_not_cost_topic_describe_its_offsets_and_configs(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], api: ApiKey
+) -> None:
+    cluster.held = {(1, api), (2, api)}
+    cluster.run(describe_topics(cluster.target, ["orders"], as_json=True), monkeypatch)
+    (topic,) = json.loads(capfd.readouterr().out)["topics"]
+    assert [partition["latest"] for partition in topic["partitions"]] == [RECORDS] * 3
+    assert (topic["min_isr"], topic["health"], bool(topic["configs"])) == (2, "ok", True)
+
+
+@pytest.mark.usefixtures("one_input_line")
+@pytest.mark.parametrize("command", ["describe", "produce"])
+def test_a_broker_of_another_cluster_gets_only_the_id_request_and_nothing_is_printed(
+    cluster: SimulatedCluster,
+    monkeypatch: pytest.MonkeyPatch,
+    capfd: pytest.CaptureFixture[str],
+    command: str,
+) -> None:
+    cluster.cluster_ids[2] = "cluster-b"
+    work = (
+        produce(cluster)
+        if command == "produce"
+        else describe_topics(cluster.target, ["orders"], as_json=True)
+    )
+    with pytest.raises((GuardError, WrongClusterError), match="cluster-b"):
+        cluster.run(work, monkeypatch)
+    assert {request.api for request in cluster.requests if request.broker == 2} == {"ApiVersions", "Metadata"}
+    assert (capfd.readouterr().out, cluster.counts().keys() & {"InitProducerId", "Produce"}) == ("", set())
