@@ -11,17 +11,12 @@ from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort, optional_
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
-from ktui.adapters.cluster.model import LogDirUsage, Mode
+from ktui.adapters.cluster._cordons import is_cordoned
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.concurrency import gather_all
-from ktui.adapters.placement.disk_room import open_directories
 
 _CORDON_TIMEOUT_S: Final = 2.0
 """One stalled broker must not hold up a plan for all of `--timeout`. The controller enforces cordons anyway."""
-
-
-def is_cordoned(directories: Sequence[LogDirUsage]) -> bool:
-    """Return whether cordons leave a broker no log directory for a new replica."""
-    return any(directory.is_cordoned for directory in directories) and not open_directories(directories)
 
 
 async def read_cordoned(context: PlanContext, sufficient: Collection[int]) -> set[int]:

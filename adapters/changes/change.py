@@ -34,6 +34,7 @@ class SubjectKind(StrEnum):
     SCHEMA = "schema"
     TRANSACTIONAL_ID = "transactional ID"
     LOGGER = "logger"
+    CONTROLLER = "controller"
 
     @property
     def resource_type(self) -> str:
@@ -60,7 +61,8 @@ class ChangeSubject:
             return f"the {self.kind.value}"
         if len(self.names) > 1:
             return f"{len(self.names)} {self.kind.value}s"
-        return f"broker {self.names[0]}" if self.kind is SubjectKind.BROKER else self.names[0]
+        is_node = self.kind in (SubjectKind.BROKER, SubjectKind.CONTROLLER)
+        return f"{self.kind.value} {self.names[0]}" if is_node else self.names[0]
 
 
 @frozen

@@ -62,6 +62,7 @@ _DECIDED_BY_PLAN: Final = frozenset(
     {
         GuardName.PERMISSION,
         GuardName.UPGRADE_BLOCKER,
+        GuardName.QUORUM,
         GuardName.UNFINISHED_BALANCE,
         GuardName.MIN_ISR,
         GuardName.TIERED_STORAGE,

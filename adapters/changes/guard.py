@@ -34,6 +34,7 @@ class GuardName(StrEnum):
     PROTECTED = "protected"
     PERMISSION = "no-permission"
     UPGRADE_BLOCKER = "upgrade-blocker"
+    QUORUM = "unsafe-for-quorum"
     UNFINISHED_BALANCE = "unfinished-balance"
     TIERED_STORAGE = "tiered-storage"
     MIN_ISR = "below-min-isr"

@@ -6,6 +6,8 @@ from typing import Any, Final
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.operations._add_voter import AddVoterOperation
+from ktui.adapters.changes.operations._remove_voter import RemoveVoterOperation
 from ktui.adapters.changes.operations.abort_transaction import AbortTransactionOperation
 from ktui.adapters.changes.operations.add_partitions import AddPartitionsOperation
 from ktui.adapters.changes.operations.alter_config import AlterConfigOperation
@@ -72,6 +74,8 @@ OPERATIONS: Final[tuple[Operation[Any], ...]] = (
     ResumeBalanceOperation(),
     CancelBalanceOperation(),
     UnregisterBrokerOperation(),
+    AddVoterOperation(),
+    RemoveVoterOperation(),
     SetLogLevelOperation(),
     FinalizeUpgradeOperation(),
     ResetOffsetsOperation(),

@@ -104,6 +104,8 @@ class QuorumReplica:
     """
     fetch_age_s: float | None = None
     """The seconds since the replica last fetched from the leader, by the leader's clock, or None if unknown."""
+    is_combined: bool = False
+    """Whether this observer is a broker that is known to be a controller too. It is read only if a voter is lacking."""
 
 
 @frozen

@@ -15,7 +15,7 @@ from ktui.adapters.cluster.events import (
     SourceState,
     Stamp,
 )
-from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode, Quorum
 from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
 
@@ -55,6 +55,9 @@ class ReducerObserver:
 
     def controller(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
         """Observe the controller, as the best source reports it."""
+
+    def quorum(self, stamp: Stamp, quorum: Quorum) -> None:
+        """Observe the quorum, as its leader reports it."""
 
     def leaderless(self, since: float) -> None:
         """Observe that the quorum has had no leader since this time."""

@@ -152,7 +152,7 @@ class PollSource:
             self._pollers += [self.throttles, self.log_dirs if with_log_dirs else self.disks]
         if with_log_dirs and counts_hidden:
             self.topics.hidden.listings_read = self.log_dirs.first_round
-        self._pollers += [self.cut_off] if self.state.scope.follows_changes else []
+        self._pollers += [self.cut_off, self.controller.roles] if self.state.scope.follows_changes else []
         self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
@@ -235,6 +235,7 @@ class PollSource:
         )
         if self.each_controller.is_troubled:
             await self.each_controller.first_round.wait()
+        await self.controller.roles.poll()
         if self.certificates in self._pollers:
             await self.certificates.poll()
         if self.throttles in self._pollers:
@@ -310,6 +311,7 @@ class PollSource:
     def _on_quorum(self, response: QuorumResponse | None) -> None:
         self.each_controller.learn(response)
         self.cut_off.learn(response)
+        self.controller.roles.on_quorum(None if response is None else response.quorum)
 
     def _on_log_change(self) -> None:
         """Poll topics, settings and reassignments at once when the metadata log starts or stops covering them."""

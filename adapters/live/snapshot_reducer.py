@@ -145,6 +145,8 @@ class SnapshotReducer:
             case ControllerChanged():
                 self._apply_controller(event, mode)
             case QuorumObserved(quorum=quorum):
+                if quorum is not None:
+                    self._observer.quorum(event.stamp, quorum)
                 return snapshot if quorum == snapshot.quorum else replace(snapshot, quorum=quorum)
             case ControllersAsked(controllers=controllers):
                 return replace(snapshot, controllers=controllers)

@@ -33,6 +33,7 @@ from ktui.adapters.common.errors import (
     NotSupportedError,
     RequestError,
 )
+from ktui.adapters.polling._controller_roles import ControllerRolesPoller
 from ktui.adapters.polling.configured_controllers import fetch_configured_controllers
 from ktui.adapters.polling.mismatches import RECHECK_PERIOD_S
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -91,6 +92,7 @@ class ControllerPoller(Poller):
         """
         super().__init__(state)
         self._on_quorum = on_quorum
+        self.roles = ControllerRolesPoller(state)
         self._endpoints: Mapping[int, Address] = {}
         self._configured: Sequence[Address] = ()
         """The controllers in a broker's configuration, looked up only while no response lists their endpoints."""
@@ -358,7 +360,10 @@ class ControllerPoller(Poller):
             leader, response.quorum.leader_epoch, "quorum", str(endpoint) if endpoint else None
         )
         stamp = self.state.stamp()
-        events = ControllerChanged(stamp, controller), QuorumObserved(stamp, response.quorum)
+        events = (
+            ControllerChanged(stamp, controller),
+            QuorumObserved(stamp, self.roles.with_roles(response.quorum)),
+        )
         if isinstance(node, Address):
             self._emit_without_refresh(
                 *events

@@ -203,7 +203,9 @@ class SuggestedAction(StrEnum):
     CHECK_QUORUM_ACCESS = "check-quorum-access"
     """Fix the controller addresses in the broker's config, or its network path to them."""
     REPLACE_VOTER = "replace-voter"
-    """Remove the voter with the old directory ID, then add the node again, with `kafka-metadata-quorum`."""
+    """Remove the voter with the old directory ID, then add the node again, with `ktui quorum`."""
+    ADD_VOTER = "add-voter"
+    """Run `ktui quorum add`."""
 
 
 @method_aliases(colours="affects_health")

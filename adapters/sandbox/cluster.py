@@ -165,7 +165,9 @@ class Sandbox:
             self._guard = None
 
     def inject_fault(self, action: FaultAction, name: str) -> SandboxStatus:
-        """Kill, hang, slow, resume, stop or restart the named node, and return the status once that is done."""
+        """Apply a fault or a recovery action to the named node, and return the status once that is done."""
+        if action is FaultAction.REPLACE_DISK:
+            self.replace_disk(name)
         with self._lock():
             node = faults.find_node(self._require_state(), name)
             match action:
@@ -179,7 +181,7 @@ class Sandbox:
                     faults.resume(node)
                 case FaultAction.STOP:
                     self._stop_node(node)
-                case FaultAction.RESTART:
+                case FaultAction.RESTART | FaultAction.REPLACE_DISK:
                     self._restart_node(node.name)
             return self.status()
 

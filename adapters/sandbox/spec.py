@@ -54,6 +54,7 @@ class FaultAction(StrEnum):
     RESTART = "restart"
     STOP = "stop"
     SLOW = "slow"
+    REPLACE_DISK = "replace-disk"
 
 
 class MetricsAgent(StrEnum):

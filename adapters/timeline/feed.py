@@ -19,7 +19,7 @@ from ktui.adapters.cluster.events import (
     Stamp,
 )
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode, Quorum
 from ktui.adapters.cluster.problems.replica_deficits import count_deficits
 from ktui.adapters.cluster.reducer_observer import ReducerObserver, TopicChangesBySource
 from ktui.adapters.cluster.source_states import SOURCE_PRIORITY, SourceStateStore
@@ -52,6 +52,10 @@ class TimelineFeed(ReducerObserver):
     def controller(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
         """Forward the current controller to the timeline."""
         self.timeline.controller_changed(stamp, controller, is_absent=is_absent)
+
+    def quorum(self, stamp: Stamp, quorum: Quorum) -> None:
+        """Forward the current voters to the timeline."""
+        self.timeline.quorum_observed(stamp, quorum)
 
     def leaderless(self, since: float) -> None:
         """Forward the start of an election to the timeline."""

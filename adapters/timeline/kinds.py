@@ -40,6 +40,8 @@ class EventKind(StrEnum):
     CONNECTOR_RECOVERED = "connector-recovered"
     POSSIBLY_UNCLEAN_ELECTION = "possibly-unclean-election"
     """The new leader was not in the last ISR seen, but it may have rejoined between two polls."""
+    VOTER_ADDED = "voter-added"
+    VOTER_REMOVED = "voter-removed"
 
 
 KINDS: Final = tuple(EventKind)

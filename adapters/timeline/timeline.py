@@ -11,11 +11,12 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.cluster.model import Broker, Controller
+from ktui.adapters.cluster.model import Broker, Controller, Quorum
 from ktui.adapters.cluster.source_topics import TopicDiff
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.adapters.common.ui_priority import ScreenPriority
 from ktui.adapters.connectors.model import Connector
+from ktui.adapters.timeline._voter_changes import voter_changes
 from ktui.adapters.timeline.broker_changes import BrokerChangeDetector
 from ktui.adapters.timeline.changes import ChangeBlockBuilder
 from ktui.adapters.timeline.connector_changes import ConnectorIncidentTracker
@@ -58,6 +59,7 @@ class Timeline:
         self._brokers = BrokerChangeDetector()
         self._controller = ControllerChangeDetector()
         self._leaderless_since: float | None = None
+        self._quorum: Quorum | None = None
         self._connectors = ConnectorIncidentTracker()
         self._reassignments = ReassignmentDetector()
         self.elections = ElectionTracker()
@@ -161,6 +163,7 @@ class Timeline:
     def cluster_replaced(self, stamp: Stamp) -> None:
         """Record a gap because a different cluster is responding, and discard the previous epochs and elections."""
         self._controller.allow_epoch_reset()
+        self._quorum = None
         self.elections = ElectionTracker()
         self.gap(stamp, "a different cluster is now responding at this address")
 
@@ -183,6 +186,12 @@ class Timeline:
                 is_broker = before is not None and self._brokers.has_seen(before)
                 causes = PossibleCauses(away=(before,)) if is_broker and before is not None else NO_CAUSES
                 self._incidents.add_with_causes(entry, causes, CONTROLLER, opened=QUORUM)
+
+    def quorum_observed(self, stamp: Stamp, quorum: Quorum) -> None:
+        """Record the voters that were added or removed since the leader last reported the quorum."""
+        before, self._quorum = self._quorum, quorum
+        for entry in voter_changes(stamp, before or quorum, quorum):
+            self._incidents.add(entry, "voters")
 
     def config_changed(
         self, stamp: Stamp, resource_type: str, name: str, before: Mapping[str, str | None],

@@ -75,6 +75,8 @@ CHANGES: Final = {
     "elect-unclean": "partition elect --unclean orders --execute --confirm orders",
     "set-log-level": "broker log-level 1 root WARN",
     "unregister-broker": "broker unregister 9 --confirm 9",
+    "add-voter": "quorum add 9 --execute",
+    "remove-voter": "quorum remove 1 --execute",
     "finalize-upgrade": "upgrade finalize --release-version 4.4 --execute --confirm 4.4",
     "reset-offsets": "group reset billing --to-earliest --execute",
     "delete-group": "group delete billing --confirm billing",

@@ -195,7 +195,7 @@ def test_a_voter_with_a_new_disk_must_be_replaced(tmp_path: Path, report: Report
         quorum = watcher.told()["quorum"]
         replicas = (*quorum["voters"], *quorum["observers"])
         assert [each["directory_id"] for each in replicas if each["id"] == 3] == [old, new]
-        remove = f"remove-controller --controller-id 3 --controller-directory-id {old}"
+        remove = f"ktui quorum remove 3 --directory-id {old}"
         assert remove in watcher.status()[f"amber {key}"]["next"]
         assert remove in watcher.real.ktui("broker", "safe-to-stop", "2").stdout
         (node,) = json.loads(watcher.real.ktui("broker", "safe-to-stop", "2", "--json").stdout)["nodes"]

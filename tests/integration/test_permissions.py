@@ -288,7 +288,7 @@ CHANGED: Final = [
     and operation.name
     not in {
         "delete-topics", "alter-configs", "cancel-reassignment", "clear-throttle", "unregister-broker",
-        "finalize-upgrade",
+        "finalize-upgrade", "add-voter", "remove-voter",
         "delete-group-offsets", "delete-acls", "delete-user", "delete-quota", "elect-leaders", "delete-groups",
         "elect-unclean", "set-log-level", "abort-transaction", "fence-producer",
         "balance-disks", "resume-balance", "cancel-balance",

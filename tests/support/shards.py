@@ -45,7 +45,7 @@ SHARDS: Final = {
         " unclean_election what_is_wrong"
     ),
     "restarts": integration(
-        "may_stop may_stop_is_true may_stop_topologies round_of_restarts zookeeper_outage"
+        "may_stop may_stop_is_true may_stop_topologies quorum round_of_restarts zookeeper_outage"
     ),
     "incidents": integration("elect_unclean election_advice hanging_transactions log_levels"),
     "backup": integration("backup* leaving"),

@@ -161,6 +161,13 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui broker log-level 1 kafka.server.ReplicaManager DEBUG --for 10m -p dev",
     ),
     "broker unregister": ("ktui broker unregister 4 -p dev",),
+    "quorum describe": ("ktui quorum describe -p prod",),
+    "quorum add": (
+        "ktui quorum add 4 -p dev",
+        "# If ktui cannot connect to the controllers to look up the listener",
+        "ktui quorum add 4 --listener CONTROLLER://kraft4:9093 --execute -p dev",
+    ),
+    "quorum remove": ("ktui quorum remove 4 -p dev", "ktui quorum remove 4 --execute -p dev"),
     "upgrade check": (
         "ktui upgrade check -p prod",
         "# Before and during a migration from ZooKeeper",

@@ -60,6 +60,7 @@ _SECTIONS: Final = {
         "partition": ("partitions.commands", "Reassign partitions, balance disks and elect leaders"),
         "transaction": ("transactions.commands", "Find and abort hanging transactions, and fence producers"),
         "broker": ("brokers.commands", "Find slow brokers, check safe stops and set log levels"),
+        "quorum": ("_quorum.commands", "Describe the KRaft quorum, and add or remove voters"),
         "upgrade": ("upgrades.commands", "Check a migration to KRaft or an upgrade, and finalize features"),
         "config": ("settings.commands", "Get, set and delete topic and broker configs"),
         "connector": ("connectors.commands", "Manage Kafka Connect connectors"),

@@ -20,7 +20,7 @@ from ktui.adapters.problems.model import (
 )
 from ktui.frozen import frozen
 from ktui.tui.problems._partition_counts import impact_counts
-from ktui.tui.text._voter_steps import replace_voter_steps
+from ktui.tui.text._voter_steps import add_voter_step, replace_voter_steps
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
@@ -206,6 +206,7 @@ _TITLES_BY_ACTION: Final[Mapping[SuggestedAction, Callable[[Problem], str]]] = {
     SuggestedAction.RESTART_BROKER: _broker_title("runs unregistered"),
     SuggestedAction.CHECK_QUORUM_ACCESS: _TITLES[ProblemKind.BROKER_CUT_OFF],
     SuggestedAction.REPLACE_VOTER: lambda problem: f"{_controller_label(problem)} has a new disk",
+    SuggestedAction.ADD_VOTER: lambda problem: f"{_controller_label(problem)} is not a voter",
 }
 """The titles for a node that is missing or fenced for a known reason."""
 
@@ -294,6 +295,8 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep("check its quorum access")
         case SuggestedAction.REPLACE_VOTER:
             return NextStep(f"replace voter {about.controller}")
+        case SuggestedAction.ADD_VOTER:
+            return NextStep(f"add voter {about.controller}")
         case SuggestedAction.FREE_SPACE:
             return NextStep("balance disks", "balance")
         case SuggestedAction.RENEW:
@@ -352,9 +355,10 @@ def _start_verb(problem: Problem) -> str:
 
 
 def _manual_steps(problem: Problem) -> Sequence[str]:
-    """Return the commands for a next step that needs Kafka's own tools, or nothing for any other."""
-    is_manual = problem.next is SuggestedAction.REPLACE_VOTER
-    return replace_voter_steps(problem.about.controller, problem.about.directory_id) if is_manual else ()
+    """Return the commands for a next step that changes the voters, or nothing for any other."""
+    if problem.next is SuggestedAction.REPLACE_VOTER:
+        return replace_voter_steps(problem.about.controller, problem.about.directory_id)
+    return (add_voter_step(problem.about.controller),) if problem.next is SuggestedAction.ADD_VOTER else ()
 
 
 def _component_to_start(problem: Problem) -> str:

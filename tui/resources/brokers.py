@@ -34,6 +34,24 @@ class SelectedBroker(Resource):
         return {"broker": self.id}
 
 
+@frozen
+class _SelectedReplica(Resource):
+    """The voter or observer under the cursor on the Quorum screen."""
+
+    kind = "broker"
+    id: int
+    directory_id: str | None = None
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        """Return the fields that identify the replica in a change of the voters."""
+        return {"controller": self.id, "directory_id": self.directory_id}
+
+    @property
+    def text(self) -> str:
+        return f"controller {self.id}"
+
+
 def _complete_broker_id(snapshot: ClusterSnapshot, prefix: str) -> Iterator[str]:
     """Return the broker IDs that start with the prefix."""
     return (str(broker.id) for broker in snapshot.brokers if str(broker.id).startswith(prefix))
@@ -64,6 +82,11 @@ BROKER: Final = Argument(
     about=lambda text: Selection(resource=SelectedBroker(_parse_broker_id(text))), names=_complete_broker_id,
 )  # fmt: skip
 
+_CONTROLLER: Final = Argument(
+    "ID", "a controller ID, for example 1", read=_parse_broker_id,
+    about=lambda text: Selection(resource=_SelectedReplica(_parse_broker_id(text))),
+)  # fmt: skip
+
 NODES: Final = Argument("[ID...|RACK]", names=_complete_broker_or_rack)
 
 
@@ -82,7 +105,7 @@ def _read_access() -> tuple[DataAccess, ...]:
         DataAccess("brokers and their state", (), "brokers", ("status", "doctor", "broker why"),
              without="no permission is required"),
         DataAccess("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
-             ("status", "broker safe-to-stop"), without="shown as unknown, with the reason"),
+             ("status", "quorum describe", "broker safe-to-stop"), without="shown as unknown, with the reason"),
         DataAccess("upgrade readiness", (DESCRIBE_CLUSTER, CONFIGS_OF_CLUSTER, DESCRIBE_TOPIC, CONFIGS_OF_TOPIC),
              "upgrade", ("upgrade check",), without="the affected checks are reported as unknown"),
         DataAccess("feature levels", (), "", ("upgrade features",),
@@ -153,6 +176,13 @@ RESOURCE_TYPE: Final = ResourceType(
                 aliases=("unregister",), argument=BROKER, operation="unregister-broker", is_local=True,
                 where=CommandLocation("brokers", "Select a stopped broker"),
                 keywords="decommission node, remove broker, deregister, retire broker"),
+        Command("add-voter", "", "add voter", "make a controller a voter (KRaft)", HelpGroup.CHANGING,
+                aliases=("add-voter",), argument=_CONTROLLER, operation="add-voter", is_local=True,
+                where=CommandLocation("quorum", "Select an observer"), keywords="add controller, grow quorum"),
+        Command("remove-voter", "", "remove voter", "remove a voter from the quorum (KRaft)", HelpGroup.CHANGING,
+                aliases=("delete-voter",), argument=_CONTROLLER, operation="remove-voter", is_local=True,
+                where=CommandLocation("quorum", "Select a voter"),
+                keywords="remove controller, replace controller, shrink quorum"),
     ),
     _read_access,
     page=ScreenName.BROKER,

@@ -148,6 +148,10 @@ def _describe_other_event(entry: TimelineEntry, detail: str) -> str:
             return f"quorum lost, last led by {_format_value(entry.before)}"
         case EventKind.QUORUM_REGAINED:
             return _append_detail(f"quorum regained, led by {_format_value(entry.after)}", detail)
+        case EventKind.VOTER_ADDED | EventKind.VOTER_REMOVED:
+            return _append_detail(
+                f"{entry.kind.replace('-', ' ')}, voters {_format_transition(entry)}", detail
+            )
         case EventKind.TOPIC_RECREATED:
             return f"topic recreated, ID {_format_transition(entry)}"
         case EventKind.CONFIG_CHANGED:

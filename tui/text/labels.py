@@ -28,6 +28,8 @@ STATE_TONE: Final = {
     BrokerState.MISSING: Tone.BAD,
 }
 
+CORDONED_LABEL: Final = "up, cordoned"
+"""The state of a broker that is up, but accepts no new replicas."""
 BROKER_STATE_LABELS: Final = {
     BrokerState.UP: "up",
     BrokerState.FENCED: "fenced",

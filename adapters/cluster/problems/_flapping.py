@@ -28,6 +28,7 @@ MAX_DROP_S: Final = 60.0
 """The time after which a broker that has not returned counts as down, rather than as flapping."""
 _MIN_UP_S: Final = 3.0
 """No session expires this soon. A broker that resumes lists itself as active until it learns that it is fenced."""
+_VOTER_CHANGES: Final = (SuggestedAction.REPLACE_VOTER, SuggestedAction.ADD_VOTER)
 _SYMPTOMS: Final = (
     ProblemKind.BROKER_MISSING,
     ProblemKind.BROKER_FENCED,
@@ -122,7 +123,7 @@ def _with_flapping(
     )
     for other in found:
         # A voter with a new disk stays out of the quorum however stable its process becomes.
-        is_symptom = other.kind in _SYMPTOMS and other.next is not SuggestedAction.REPLACE_VOTER
+        is_symptom = other.kind in _SYMPTOMS and other.next not in _VOTER_CHANGES
         is_own = is_symptom and broker in (other.about.broker, other.about.controller)
         is_down = is_own and other.kind in DOWN_BROKER_KINDS.values()
         if is_own and other.severity is not Severity.RED and (is_recent or not is_down):

@@ -18,6 +18,16 @@ _MIN_RESTART_S: Final = 2.0
 """Two replicas whose last fetches are closer than this are two processes with the same node ID."""
 
 
+def is_dynamic(quorum: Quorum) -> bool:
+    """Return whether the voters can be changed (kraft.version=1). Only then do they have directory IDs."""
+    return any(voter.directory_id is not None for voter in quorum.voters)
+
+
+def has_vacancy(quorum: Quorum) -> bool:
+    """Return whether a dynamic quorum has an even number of voters, as it does halfway through a replacement."""
+    return is_dynamic(quorum) and len(quorum.voters) % 2 == 0
+
+
 def replicas_of(quorum: Quorum, node: int) -> list[QuorumReplica]:
     """Return the voter and the observers that have this node ID, the one that fetched last first."""
     return sorted((each for each in (*quorum.voters, *quorum.observers) if each.id == node), key=_fetch_age_s)

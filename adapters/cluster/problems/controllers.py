@@ -13,9 +13,16 @@ from ktui.adapters.cluster.model import (
     ClusterSnapshot,
     ControllerProbe,
     Mode,
+    Quorum,
     QuorumReplica,
 )
-from ktui.adapters.cluster.problems._quorum_replicas import replacement_of
+from ktui.adapters.cluster.problems._quorum_replicas import (
+    has_vacancy,
+    is_dynamic,
+    is_fetching,
+    replacement_of,
+    replicas_of,
+)
 from ktui.adapters.cluster.problems.brokers import CLUSTER_UNREACHABLE_KEY, down_broker_keys
 from ktui.adapters.cluster.problems.quorum_lag import has_current_log, lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
@@ -42,6 +49,7 @@ def check_controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         yield from _check_zookeeper(snapshot)
     if not snapshot.has_no_controller and not _is_every_node_silent(snapshot):
         yield from _check_voters(snapshot)
+        yield from _check_non_voters(snapshot)
     elif snapshot.mode is Mode.ZOOKEEPER:
         reason = snapshot.controller_reason
         causes = (ZOOKEEPER_UNREACHABLE_KEY, CLUSTER_UNREACHABLE_KEY)
@@ -171,10 +179,7 @@ def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     quorum, lagging = snapshot.quorum, lagging_voters(snapshot)
     if quorum is None or not lagging:
         return
-    caught_up = sum(
-        1 for voter in quorum.voters if voter.id == quorum.leader_id or has_current_log(snapshot, voter)
-    )
-    majority = quorum_majority(len(quorum.voters))
+    caught_up, majority = _count_caught_up(snapshot, quorum), quorum_majority(len(quorum.voters))
     lost = (voter for voter in lagging if _failed_probe(snapshot, voter) or replacement_of(quorum, voter))
     running = len(quorum.voters) - sum(1 for _ in lost)
     # A leader that has lost its majority commits nothing, but resigns only after a timeout.
@@ -190,6 +195,40 @@ def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             about, causes = ProblemSubject(controller=voter.id), _combined_node_keys(snapshot, voter.id)
             yield Problem(
                 ProblemKind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
+            )
+
+
+def _count_caught_up(snapshot: ClusterSnapshot, quorum: Quorum) -> int:
+    return sum(
+        1 for voter in quorum.voters if voter.id == quorum.leader_id or has_current_log(snapshot, voter)
+    )
+
+
+def _check_non_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a problem for each running controller that does not vote, although the quorum lacks a voter.
+
+    That is the state after the voter of a replaced disk has been removed. A spare beside a full quorum is no problem.
+    """
+    quorum = snapshot.quorum
+    if quorum is None or not snapshot.brokers_loaded:
+        return
+    for node in sorted({each.id for each in quorum.observers} - {each.id for each in quorum.voters}):
+        current, *previous = replicas_of(quorum, node)
+        is_controller = current.is_combined or snapshot.broker(node) is None
+        if (
+            is_controller
+            and is_fetching(quorum, node)
+            and (has_vacancy(quorum) or (previous and is_dynamic(quorum)))
+        ):
+            may_fail = _count_caught_up(snapshot, quorum) - quorum_majority(len(quorum.voters))
+            yield Problem(
+                ProblemKind.CONTROLLER_MISSING,
+                ProblemSubject(controller=node),
+                Severity.AMBER,
+                effect=ProblemImpact(may_fail=max(0, may_fail)),
+                next=SuggestedAction.ADD_VOTER,
+                reason="it is only an observer: add it, or stop it if it was retired",
+                may_follow_from=_combined_node_keys(snapshot, node),
             )
 
 

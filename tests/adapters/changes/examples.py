@@ -11,6 +11,8 @@ from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dead_letters.selection import SendBack
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.operations._add_voter import AddVoter
+from ktui.adapters.changes.operations._remove_voter import RemoveVoter
 from ktui.adapters.changes.operations.abort_transaction import AbortTransaction
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
@@ -69,6 +71,7 @@ from tests.adapters.changes.little_features import LittleFeatures
 from tests.adapters.changes.little_groups import READ, with_groups
 from tests.adapters.changes.little_incidents import LittleLoggers, with_offline_orders
 from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
+from tests.adapters.changes.little_quorum import LittleQuorum
 from tests.adapters.changes.little_quotas import LittleQuotas
 from tests.adapters.changes.little_transactions import LittleTransactions
 from tests.adapters.changes.little_users import NEW, with_users
@@ -130,6 +133,10 @@ def _restorable(admin: FakeAdmin) -> None:
 
 def _features(admin: FakeAdmin) -> None:
     LittleFeatures(admin)
+
+
+def _quorum(admin: FakeAdmin) -> None:
+    LittleQuorum(admin)
 
 
 def _users(admin: FakeAdmin) -> None:
@@ -243,6 +250,8 @@ EXAMPLES: dict[str, Example] = {
     "set-user": Example(SetUser("bob", password=Secret(NEW)), _users),
     "delete-user": Example(DeleteUser("ann"), _users),
     "unregister-broker": Example(UnregisterBroker(9), modes=(Mode.KRAFT,)),
+    "add-voter": Example(AddVoter(104), _quorum, modes=(Mode.KRAFT,)),
+    "remove-voter": Example(RemoveVoter(103), _quorum, modes=(Mode.KRAFT,)),
     "finalize-upgrade": Example(FinalizeUpgrade("4.4"), _features, modes=(Mode.KRAFT,)),
     "restart-connector": Example(RestartConnector(CONNECT, "to-s3"), _connector("FAILED")),
     "pause-connector": Example(PauseConnector(CONNECT, "to-s3"), _connector("RUNNING")),

@@ -24,7 +24,7 @@ VERBS = frozenset({
     "Group", "Increase", "Inject", "Inspect", "List", "Manage", "Monitor", "Pause", "Print", "Produce", "Reassign",
     "Record", "Register", "Remove", "Replay", "Reset", "Restart", "Restore",
     "Save", "Resume", "Run", "Send", "Serve", "Set", "Show",
-    "Start", "Stop", "Stream", "Unregister", "Update", "Validate", "Abort", "Find", "Balance",
+    "Start", "Stop", "Stream", "Unregister", "Update", "Validate", "Abort", "Find", "Balance", "Add", "Describe",
 })  # fmt: skip
 REPLACED_FIELDS: dict[str, dict[str, Any]] = {
     "group reset": {"group": "billing"},

@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from itertools import chain, islice
 from typing import Any
 
+from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster._partition_states import partition_state, partition_totals
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass
@@ -198,6 +199,7 @@ def _broker_document(broker: Broker, snapshot: ClusterSnapshot) -> Json:
         "rack": broker.rack,
         "state": str(broker.state),
         "health": str(broker_health(snapshot, broker).condition),
+        "cordoned": is_broker_cordoned(snapshot, broker.id),
         "version": broker.release,
         "leaders": share.leaders if share else None,
         "replicas": share.replicas if share and snapshot.knows_replicas else None,

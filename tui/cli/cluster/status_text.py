@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
+from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster._partition_states import State, lasting_stalls, partition_state
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.compatible import KAFKA_COMPATIBLE
@@ -27,6 +28,7 @@ from ktui.tui.cli.cluster.status_json import (
     partition_counts,
     unhealthy_partitions,
 )
+from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.migration import describe_broker_modes, dual_write_status
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.sources import describe_metadata_source
@@ -144,6 +146,8 @@ def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
 def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot) -> str:
     """Return the broker's state as text."""
     condition = broker_health(snapshot, broker).condition
+    if condition is NodeCondition.UP and is_broker_cordoned(snapshot, broker.id):
+        return CORDONED_LABEL
     return "not responding" if condition is NodeCondition.NOT_RESPONDING else str(condition)
 
 

@@ -213,8 +213,9 @@ def status(asked: SandboxOptions, as_json: bool) -> None:
 def fault(asked: SandboxOptions, action: str, node: str) -> None:
     """Inject a fault into a sandbox node.
 
-    The actions are kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM), restart and slow. A slow
-    node is suspended for 300 ms of every 400 ms until you resume it.
+    The actions are kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM), restart, slow and
+    replace-disk. A slow node is suspended for 300 ms of every 400 ms until you resume it. replace-disk kills a broker
+    or controller, deletes its data, and starts it with a new directory ID.
 
     Use the node names from `ktui sandbox status`, e.g. broker-1, controller-101 or zookeeper-1. A combined node
     uses its broker name.

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.cluster.problems.node_states import broker_health
@@ -139,6 +140,8 @@ def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[TextRun]:
         yield TextRun(f" {node_label(health, state.now()).text}", symbol.tone)
     elif broker.registered_at is not None:
         yield TextRun(f" up since {state.times.short(broker.registered_at, state.now())}")
+    if is_broker_cordoned(state.snapshot, broker.id):
+        yield TextRun("  cordoned", Tone.WARN)
     yield TextRun(f"  {address_and_rack(broker)}".rstrip(), Tone.MUTED)
 
 

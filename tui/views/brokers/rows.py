@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, LogDirUsage, broker_location
 from ktui.adapters.cluster.problems.node_states import (
@@ -21,7 +22,7 @@ from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateRenderer, SparkWidths
 from ktui.tui.cells.values import size_cell, time_cell
 from ktui.tui.text.formats import DENIED, UNKNOWN, number, percent, rate, signed_percent
-from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL
+from ktui.tui.text.labels import BROKER_STATE_LABELS, CONTROLLER_SYMBOL, CORDONED_LABEL
 from ktui.tui.text.node_states import node_label, node_symbol
 from ktui.tui.text.read_failures import missing_value_text
 from ktui.tui.text.sanitise import safe
@@ -217,7 +218,9 @@ def _broker_row(
         TextRun(str(broker.id)),
         TextRun(broker_address(broker)),
         TextRun(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
-        _state_cell(broker_health(snapshot, broker), now),
+        _state_cell(
+            broker_health(snapshot, broker), now, is_cordoned=is_broker_cordoned(snapshot, broker.id)
+        ),
         _since_cell(broker, times, now),
         *_partition_count_cells(snapshot, broker, leaders, leaders_bar_width(renderer.spark_width)),
         size_cell(_total_replica_bytes(snapshot, broker)),
@@ -254,16 +257,20 @@ def is_controller(snapshot: ClusterSnapshot, broker: int) -> bool:
     return snapshot.controller is not None and snapshot.controller.id == broker
 
 
-def state_cell(broker: Broker, now: float, *, is_unanswered: bool = False) -> Cell:
+def state_cell(
+    broker: Broker, now: float, *, is_unanswered: bool = False, is_cordoned: bool | None = None
+) -> Cell:
     """Return the STATE cell of a broker outside a snapshot. `is_unanswered` means that no broker responds."""
     health = broker_health(ClusterSnapshot(), broker)
-    return _state_cell(
-        NodeHealth(NodeCondition.NOT_RESPONDING) if is_unanswered and health.is_up else health, now
-    )
+    if is_unanswered and health.is_up:
+        health = NodeHealth(NodeCondition.NOT_RESPONDING)
+    return _state_cell(health, now, is_cordoned=is_cordoned)
 
 
-def _state_cell(health: NodeHealth, now: float) -> TextRun:
+def _state_cell(health: NodeHealth, now: float, *, is_cordoned: bool | None = None) -> TextRun:
     """Return the STATE cell. `not responding` fills the column, so its duration is only in the details."""
+    if health.is_up and is_cordoned:
+        return TextRun(CORDONED_LABEL, Tone.WARN)
     return node_label(health, None if health.condition is NodeCondition.NOT_RESPONDING else now)
 
 

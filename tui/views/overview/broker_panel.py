@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import (
     Broker,
@@ -19,7 +20,7 @@ from ktui.frozen import frozen
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import shared_scale_max, sparkline_samples
 from ktui.tui.text.formats import UNKNOWN, number, rate
-from ktui.tui.text.labels import CONTROLLER_SYMBOL, MODE_LABELS, release_label
+from ktui.tui.text.labels import CONTROLLER_SYMBOL, CORDONED_LABEL, MODE_LABELS, release_label
 from ktui.tui.text.node_states import node_label, node_symbol
 from ktui.tui.text.quorum_lag import describe_replica_lag, lagging_voters, majority_status
 from ktui.tui.text.read_failures import missing_value_text
@@ -149,6 +150,8 @@ def _healthy_state(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Lin
     """Format the state of a broker that is up, or only the controller's symbol if the words do not fit."""
     is_active = is_controller(snapshot, broker.id)
     symbol = TextRun(CONTROLLER_SYMBOL if is_active else "", Tone.ACCENT)
+    if is_broker_cordoned(snapshot, broker.id):
+        return (TextRun(f"{CORDONED_LABEL} " if width >= _STATE_WIDTH else "cordoned", Tone.WARN), symbol)
     if width < _STATE_WIDTH:
         return (symbol,)
     return (TextRun("up, controller " if is_active else "up", Tone.MUTED), symbol)

@@ -9,6 +9,7 @@ from typing import ClassVar, Final
 
 from textual import on
 
+from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster._partition_states import lasting_stalls
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
@@ -371,7 +372,8 @@ class BrokerPartitionsView(PartitionTableView):
         broker = self.state.snapshot.broker(self._broker)
         if broker is None:
             return (name, TextRun("  not found in this cluster", Tone.WARN))
-        state = brokers.state_cell(broker, self.state.now())
+        is_cordoned = is_broker_cordoned(self.state.snapshot, broker.id)
+        state = brokers.state_cell(broker, self.state.now(), is_cordoned=is_cordoned)
         address = TextRun(f"  {brokers.broker_address(broker)}  ", Tone.MUTED)
         count = counted(self.table.model.count, "partition")
         only = {

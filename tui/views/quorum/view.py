@@ -7,10 +7,12 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.widget import Widget
 
-from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.model import Mode, QuorumReplica
 from ktui.tui.actions.page_stack import Location, ScreenName
+from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
+from ktui.tui.resources.brokers import _SelectedReplica
 from ktui.tui.text.labels import MODE_LABELS
 from ktui.tui.views.detailed_table import DetailPanel
 from ktui.tui.views.help_page import HelpPage
@@ -43,13 +45,20 @@ class QuorumView(TableView):
         "The controller quorum: its leader, voters and replication lag.",
         (
             ("voter", "a controller that votes; observers only follow the log"),
+            ("DIRECTORY ID", "identifies a node's disk; a static quorum's voters have none"),
             ("LAG", "metadata log records that the node has not fetched yet"),
             ("LAST SEEN", "when the node last caught up (no leader: last responded)"),
             ("Committed", "records stored by a majority, which cannot be lost"),
         ),
         (("brokers", "show the brokers"), ("events", "show controller changes")),
     )
-    KEYS: ClassVar[Mapping[str, str]] = {"history": "history", "refresh": "refresh", "copy": "copy"}
+    KEYS: ClassVar[Mapping[str, str]] = {
+        "add-voter": "add voter",
+        "remove-voter": "remove voter",
+        "history": "history",
+        "refresh": "refresh",
+        "copy": "copy",
+    }
     COLUMNS = quorum.COLUMNS
     HAS_FILTER = False
 
@@ -124,6 +133,29 @@ class QuorumView(TableView):
             self._history_panel.show(
                 leader_history_lines(terms, since, self.state.times, self.state.now(), width, height)
             )
+
+    def _selected_replica(self) -> QuorumReplica | None:
+        """Return the voter or observer under the cursor, or None while the quorum has no leader."""
+        state = self.state.snapshot.quorum
+        replicas = () if state is None else (*state.voters, *state.observers)
+        key = self.table.cursor_key
+        return next((each for each in replicas if quorum._row_key(each.id, each.directory_id) == key), None)
+
+    def current_selection(self) -> Selection:
+        """Return the voter or observer under the cursor as the selection."""
+        if (replica := self._selected_replica()) is None:
+            return Selection()
+        return Selection(resource=_SelectedReplica(replica.id, replica.directory_id))
+
+    def offered_commands(self) -> frozenset[str]:
+        """Return the table's commands, and the change that applies to the selected row."""
+        offered, state = super().offered_commands(), self.state.snapshot.quorum
+        if state is None or (replica := self._selected_replica()) is None:
+            return offered
+        if replica in state.voters:
+            return offered | {"remove-voter"}
+        is_controller = replica.is_combined or self.state.snapshot.broker(replica.id) is None
+        return offered | {"add-voter"} if is_controller else offered
 
     def focus_content(self) -> None:
         (self.table if self.table.display else self._summary_panel).focus()

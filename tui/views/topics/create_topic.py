@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
-from ktui.adapters.changes._broker_availability import is_cordoned
 from ktui.adapters.changes.admin import TopicDefaults
 from ktui.adapters.changes.plan import ChangeOutcome
 from ktui.adapters.changes.shell import format_create_command
@@ -22,6 +21,7 @@ from ktui.adapters.changes.topics.create_fields import (
 from ktui.adapters.changes.topics.warnings import create_warnings
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.config_values import ConfigValue
+from ktui.adapters.cluster._cordons import is_cordoned
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import Topic

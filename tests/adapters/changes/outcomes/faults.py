@@ -52,6 +52,7 @@ _STATE: Final = (
     "moving",
     "registered",
     "finalized",
+    "voters",
     "cut",
     "offsets",
     "rules",

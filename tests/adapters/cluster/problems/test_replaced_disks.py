@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.elections import UncleanElection
-from ktui.adapters.cluster.model import BrokerState, ControllerProbe
+from ktui.adapters.cluster.model import BrokerState, ControllerProbe, Quorum, QuorumReplica
 from ktui.adapters.cluster.problems.node_states import NodeCondition, voter_health
 from ktui.adapters.live.problem_detector import ProblemDetector
 from ktui.adapters.problems.model import SuggestedAction
@@ -118,10 +118,33 @@ def test_a_voter_with_a_new_disk_must_be_removed_by_its_old_directory_id() -> No
     (problem,) = ProblemDetector().check(snapshot, now=NOW).counted_problems
 
     assert (problem.key, problem.next) == ("controller-missing:103", SuggestedAction.REPLACE_VOTER)
-    assert f"--controller-id 103 --controller-directory-id {OLD_DISK}" in shell_step(problem)
-    assert shell_step(problem).count("kafka-metadata-quorum --bootstrap-server ") == 2
+    assert shell_step(problem).split(", then ") == [
+        f"ktui quorum remove 103 --directory-id {OLD_DISK} --execute",
+        "ktui quorum add 103 --execute",
+    ]
     assert snapshot.quorum is not None
     assert voter_health(snapshot, snapshot.quorum.voters[2]).condition is NodeCondition.REPLACED
+
+
+@pytest.mark.parametrize(
+    ("voters", "observer", "steps"),
+    [
+        ((101, 102), replica(103), ["ktui quorum add 103 --execute"]),
+        ((1, 2), replace(replica(3), is_combined=True), ["ktui quorum add 3 --execute"]),
+        ((1, 2), replica(3), []),
+        ((101, 102), replica(103, age_s=90), []),
+        ((101, 102, 103), replica(104), []),
+    ],
+    ids=["dedicated", "combined", "only a broker", "stopped", "spare"],
+)
+def test_the_add_step_remains_for_a_running_controller_while_a_voter_is_lacking(
+    voters: tuple[int, ...], observer: QuorumReplica, steps: list[str]
+) -> None:
+    quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), (observer,))
+
+    problems = ProblemDetector().check(cluster(ORDERS, quorum=quorum), now=NOW).counted_problems
+
+    assert [*map(shell_step, problems)] == steps
 
 
 def test_a_voter_that_was_added_again_is_healthy_while_its_old_disk_is_listed() -> None:

@@ -1,0 +1,139 @@
+"""The base class of the operations that change the voters of a dynamic quorum."""
+
+from __future__ import annotations
+
+import re
+from abc import abstractmethod
+from collections.abc import Awaitable, Mapping
+from typing import ClassVar, Final, TypeVar
+
+from ktui.adapters.changes._quorum.listeners import Listener, format_listeners
+from ktui.adapters.changes._quorum.voter_set import QuorumState, VoterSet, confirm_live_voters, read_quorum
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
+from ktui.adapters.changes.evidence import ChangeEvidence, Proof
+from ktui.adapters.changes.guard import GuardName, GuardRefusal
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.changes.refusals import refusal_error
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.problems._quorum_replicas import is_dynamic
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
+from ktui.frozen import frozen
+
+STATIC_QUORUM: Final = (
+    "the quorum is static, so controller.quorum.voters fixes its voters. Changing them requires a dynamic quorum "
+    "(kraft.version=1, Kafka 3.9 or later). Kafka 4.1 or later can convert it: run `kafka-features.sh upgrade "
+    "--feature kraft.version=1`, then replace that config with controller.quorum.bootstrap.servers on every node"
+)
+CONTROLLER_FIELD: Final = Field(
+    "controller", "Controller ID", metavar="ID", read=parse_whole_number, is_needed=True
+)
+_DIRECTORY_ID: Final = re.compile(r"[A-Za-z0-9_-]{22}")
+_MAY_FOLLOW_SUCCESS: Final = (
+    ErrorCode.NOT_LEADER_OR_FOLLOWER,
+    ErrorCode.DUPLICATE_VOTER,
+    ErrorCode.VOTER_NOT_FOUND,
+)
+"""The errors that a change can get although it was applied, if the leader changes or a broker forwards it twice."""
+
+
+@frozen
+class VoterChange(Change):
+    """A request to change one voter. Planning fills in whatever is missing."""
+
+    controller: int
+    directory_id: str | None = None
+    listeners: tuple[Listener, ...] = ()
+    before: VoterSet | None = None
+    after: VoterSet | None = None
+
+
+V = TypeVar("V", bound=VoterChange)
+
+
+def parse_directory_id(text: str, now: FieldTimeContext) -> str:
+    """Return the text. Raises ValueError unless it has the form of a directory ID."""
+    del now
+    if not _DIRECTORY_ID.fullmatch(text):
+        raise ValueError("expected the 22 characters that `ktui quorum describe` shows")
+    return text
+
+
+class VoterOperation(Operation[V]):
+    """An operation that adds or removes one voter."""
+
+    leaves_voter: ClassVar[bool]
+    """Whether the controller is a voter afterwards."""
+
+    def subject(self, change: V) -> ChangeSubject:
+        return ChangeSubject(SubjectKind.CONTROLLER, (str(change.controller),))
+
+    def parameters(self, plan: ChangePlan, change: V) -> Mapping[str, object]:
+        voters = None if change.before is None else sorted(change.before.voters)
+        listeners = format_listeners(change.listeners)
+        return {"directory_id": change.directory_id, "listeners": listeners, "voters_before": voters}
+
+    async def recheck(self, admin: AdminClient, change: V) -> None:
+        """Raise GuardError if the change has become unsafe, or the voters are no longer those of the plan."""
+        state = await confirm_live_voters(admin, await read_quorum(admin))
+        if change.before is not None and state.voter_set.voters != change.before.voters:
+            sentence = f"{self.not_done_text(change)}: the voters have changed since planning. Try again."
+            raise GuardRefusal(GuardName.OUTDATED, sentence).as_error()
+        for refusal in self._refusals(state, change):
+            raise refusal.as_error()
+
+    @abstractmethod
+    def _objection(self, state: QuorumState, change: V) -> str | None:
+        """Return why the change would endanger the quorum, or None. Raises RequestError if it is impossible."""
+
+    def _refusals(self, state: QuorumState, change: V) -> tuple[GuardRefusal, ...]:
+        objection = self._objection(state, change)
+        return (
+            () if objection is None else (GuardRefusal(GuardName.QUORUM, self._failure(change, objection)),)
+        )
+
+    async def _read_state(self, context: PlanContext, change: V) -> QuorumState:
+        """Read the quorum for a plan. Raises RequestError unless it is a dynamic KRaft quorum."""
+        if context.identity.mode is Mode.ZOOKEEPER:
+            raise self._error(
+                change, ErrorCode.UNSUPPORTED_VERSION, "a ZooKeeper cluster has no KRaft quorum"
+            )
+        response = await read_quorum(context.admin)
+        if not is_dynamic(response.quorum):
+            raise self._error(change, ErrorCode.UNSUPPORTED_VERSION, STATIC_QUORUM)
+        return await confirm_live_voters(context.admin, response)
+
+    def _failure(self, change: V, reason: str) -> str:
+        return f"{self.not_done_text(change).capitalize()}: {reason}."
+
+    def _error(self, change: V, code: ErrorCode, reason: str) -> RequestError:
+        return RequestError(code, code.name, self._failure(change, reason))
+
+    async def _send(
+        self, context: ApplyContext, change: V, sending: Awaitable[ChangeResult], done: str
+    ) -> ChangeEvidence:
+        """Await the request, and poll until the leader reports the new voters."""
+        replica = (change.controller, change.directory_id)
+        reasons: list[str] = []
+
+        async def keep_reason() -> ChangeResult:
+            """Keep the leader's message, because it also reports an unreachable listener as a timeout."""
+            result = await sending
+            reasons.extend([f"The leader said: {result.reason}."] if result.code else ())
+            return result
+
+        async def is_voter() -> bool:
+            voters = (await read_quorum(context.admin)).quorum.voters
+            return any((voter.id, voter.directory_id) == replica for voter in voters)
+
+        result, lost = await context.await_result(keep_reason())
+        may_be_applied = result is None or result.code in (0, *_MAY_FOLLOW_SUCCESS)
+        is_seen = may_be_applied and await context.wait_for_proof(Proof(self.leaves_voter, is_voter))
+        if result is not None and result.code and not is_seen:
+            raise refusal_error(result, self.not_done_text(change).capitalize(), needs="Alter on Cluster")
+        unknown = f"It is unknown whether controller {change.controller} was {self.done}. Run `ktui quorum describe`."
+        return ChangeEvidence(lost, is_seen, done=done, unknown=" ".join((*reasons, unknown)))

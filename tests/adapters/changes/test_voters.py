@@ -1,0 +1,147 @@
+"""The plans and refusals of `quorum add` and `quorum remove`. `outcomes/` covers lost responses."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.changes._quorum.listeners import parse_listener
+from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operations._add_voter import AddVoter
+from ktui.adapters.changes.operations._remove_voter import RemoveVoter
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError
+from ktui.adapters.parsing.fields import FieldTimeContext
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_quorum import LittleQuorum
+from tests.support.broker_faults import OLD_DISK
+
+DOWN_MS = 60_000
+
+
+@pytest.fixture
+def cluster() -> LittleQuorum:
+    return LittleQuorum(FakeAdmin())
+
+
+@pytest.fixture
+def executor(cluster: LittleQuorum, tmp_path: Path) -> ChangeExecutor:
+    return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("change", "down", "tolerated"),
+    [
+        (AddVoter(104), (), "1 → 1"),
+        (AddVoter(104), (103,), "0 → 0"),
+        (RemoveVoter(103), (), "1 → 0"),
+        (RemoveVoter(103), (103,), "0 → 0"),
+        (RemoveVoter(102), (103,), "0 → no majority"),
+    ],
+)
+async def test_the_plan_counts_only_live_voters_in_the_tolerated_failures(
+    cluster: LittleQuorum, executor: ChangeExecutor, change: Change, down: tuple[int, ...], tolerated: str
+) -> None:
+    cluster.silent_ms = dict.fromkeys(down, DOWN_MS)
+
+    plan = await executor.plan(change)
+
+    assert plan.facts[-1].endswith(f"  {tolerated}")
+    assert [each.guard for each in plan.refusals] == [GuardName.QUORUM] * ("no majority" in tolerated)
+
+
+async def test_a_removal_is_refused_if_another_voter_fails_after_planning(
+    cluster: LittleQuorum, executor: ChangeExecutor
+) -> None:
+    plan = await executor.plan(RemoveVoter(102))
+    cluster.silent_ms[103] = DOWN_MS
+
+    with pytest.raises(GuardError, match="lose its majority"):
+        await executor.apply(plan, typed="yes")
+    assert not cluster.admin.link.changes
+
+
+async def test_a_change_is_refused_if_the_voters_change_after_planning(
+    cluster: LittleQuorum, executor: ChangeExecutor
+) -> None:
+    plan = await executor.plan(RemoveVoter(102))
+    cluster.voters.remove(103)
+
+    with pytest.raises(GuardError, match="voters have changed"):
+        await executor.apply(plan, typed="yes")
+
+
+async def test_the_only_voter_and_a_lagging_observer_are_refused(
+    cluster: LittleQuorum, executor: ChangeExecutor
+) -> None:
+    cluster.voters, cluster.silent_ms = {101}, {104: DOWN_MS}
+
+    for change, reason in ((RemoveVoter(101), "only voter"), (AddVoter(104), "not caught up")):
+        with pytest.raises(GuardError, match=reason):
+            await executor.apply(await executor.plan(change), typed="yes")
+
+
+async def test_a_removal_warns_about_the_leader_and_about_brokers_that_know_no_other_voter(
+    cluster: LittleQuorum, executor: ChangeExecutor
+) -> None:
+    cluster.bootstrap_servers = "c101:9093"
+
+    of_leader, of_follower = [" ".join((await executor.plan(RemoveVoter(n))).warnings) for n in (101, 102)]
+
+    for warning in ("is the leader", "names none of the remaining voters"):
+        assert (warning in of_leader, warning in of_follower) == (True, False)
+
+
+async def test_an_addition_sends_the_registered_listener_and_the_observers_directory_id(
+    cluster: LittleQuorum, executor: ChangeExecutor
+) -> None:
+    await executor.apply(await executor.plan(AddVoter(104)), typed="yes")
+
+    ((api, sent),) = cluster.admin.link.changes
+    assert (api, sent.cluster_id, sent.voter_directory_id.int) == (ApiKey.ADD_RAFT_VOTER, "cluster-a", 104)
+    assert [(each.name, each.host, each.port) for each in sent.listeners] == [("CONTROLLER", "c104", 9093)]
+
+
+@pytest.mark.parametrize(
+    ("change", "reason"),
+    [
+        (AddVoter(7), "not an observer"),
+        (AddVoter(1, listeners=(("CONTROLLER", Address("b1", 9093)),)), "not registered as a controller"),
+        (AddVoter(104, OLD_DISK), f"not {OLD_DISK}"),
+        (AddVoter(104, listeners=(("OTHER", Address("c104", 9093)),)), "--listener CONTROLLER://"),
+        (AddVoter(104, listeners=(("CONTROLLER", Address("c102", 9093)),)), "address of voter 102"),
+        (RemoveVoter(104), "not a voter"),
+        (RemoveVoter(103, OLD_DISK), f"not {OLD_DISK}"),
+    ],
+)
+async def test_an_impossible_change_is_explained(
+    executor: ChangeExecutor, change: Change, reason: str
+) -> None:
+    with pytest.raises(RequestError, match=reason):
+        await executor.plan(change)
+
+
+async def test_adding_a_voter_again_changes_nothing(executor: ChangeExecutor) -> None:
+    with pytest.raises(NothingToDoError):
+        await executor.plan(AddVoter(103))
+
+
+@pytest.mark.parametrize("change", [AddVoter(104), RemoveVoter(103)])
+async def test_a_static_quorum_is_explained(
+    cluster: LittleQuorum, executor: ChangeExecutor, change: Change
+) -> None:
+    cluster.is_static = True
+
+    with pytest.raises(RequestError, match=r"static.*kraft\.version=1, Kafka 3\.9"):
+        await executor.plan(change)
+
+
+@pytest.mark.parametrize("text", ["c4:9093", "C://c4", "C://:9093", "C://0.0.0.0:9093", "C://c4:99999"])
+def test_a_listener_needs_a_name_a_host_and_a_port(text: str) -> None:
+    with pytest.raises(ValueError, match="NAME://HOST:PORT"):
+        parse_listener(text, FieldTimeContext(int))

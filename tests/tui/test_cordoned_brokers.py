@@ -1,0 +1,28 @@
+"""Every place that shows a broker's state marks a cordoned broker."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
+from ktui.tui.cli.cluster.status_json import status_document
+from ktui.tui.cli.cluster.status_text import status_lines
+from tests.support.broker_faults import cluster, with_isr
+from tests.tui.harness import console
+
+OPEN, CORDONED = (LogDirUsage("/data", None, 100, 50, is_cordoned=each) for each in (False, True))
+SNAPSHOT = cluster(with_isr("orders"), sizes=DiskSizes(directories={1: (CORDONED,), 2: (CORDONED, OPEN)}))
+
+
+def test_status_marks_only_a_broker_whose_directories_are_all_cordoned() -> None:
+    brokers = status_document(SNAPSHOT, limit=None)["brokers"]
+
+    assert [each["cordoned"] for each in brokers] == [True, False, None]
+    assert [line.split()[0] for line in status_lines(SNAPSHOT, limit=None) if "cordoned" in line] == ["1"]
+
+
+@pytest.mark.parametrize("keys", [("1",), ("2",), ("2", "enter")], ids=["overview", "brokers", "broker"])
+async def test_the_screen_marks_a_cordoned_broker(keys: tuple[str, ...]) -> None:
+    async with console(SNAPSHOT) as ui:
+        await ui.press(*keys)
+        await ui.until(lambda: "cordoned" in ui.text)

@@ -1,0 +1,39 @@
+"""Adding and removing voters in the console."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from uuid import UUID
+
+from ktui.adapters.cluster.model import Quorum
+from ktui.adapters.cluster.topic_ids import topic_id_text
+from tests.adapters.changes.little_quorum import LittleQuorum
+from tests.support.broker_faults import replica
+from tests.tui.harness import console
+from tests.tui.views.administration import SNAPSHOT, Stage, opened
+
+
+async def test_the_selected_voter_is_removed_and_a_typed_controller_is_added(tmp_path: Path) -> None:
+    stage = Stage(tmp_path)
+    little = LittleQuorum(stage.admin)
+    voters = tuple(replica(node, topic_id_text(UUID(int=node).bytes)) for node in sorted(little.voters))
+    async with console(replace(SNAPSHOT, quorum=Quorum(101, 7, 50, voters, ())), cluster=stage.cluster) as ui:
+        await ui.press("9", "down", "colon")
+        await ui.type("delete-voter")
+        await opened(ui, "enter")
+        await ui.until(lambda: "101, 102, 103 → 101, 103" in ui.text)
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: "Removed controller 102" in ui.text)
+
+        await ui.press("colon")
+        await ui.type("add-voter 104")
+        await opened(ui, "enter")
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "CONTROLLER://c104:9093" in ui.text)
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: "Added controller 104" in ui.text)
+
+    assert little.voters == {101, 103, 104}

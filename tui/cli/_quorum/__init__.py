@@ -1,0 +1,1 @@
+"""The `ktui quorum` commands. `commands.py` declares them."""
