@@ -210,6 +210,8 @@ class TailLineFormatter:
             return UNKNOWN
         if record_time.date() == today.date():
             return f"{record_time:%H:%M:%S}.{record.timestamp % 1000:03d}"
+        if (today.date() - record_time.date()).days == 1:  # Just after midnight, the seconds still matter.
+            return f"{record_time:%a %H:%M:%S}"
         return f"{record_time:%b %d %H:%M}" if record_time.year == today.year else f"{record_time:%Y-%m-%d}"
 
     def _key_cell(self, record: Record) -> TextRun:

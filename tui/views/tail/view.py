@@ -390,6 +390,11 @@ class TailView(View):
             offered.add("all-partitions")
         return frozenset(offered)
 
+    def why_unavailable(self, command: str) -> str | None:
+        if command in ("open", "copy") and self.lines.cursor is None:
+            return "The list has no records."
+        return super().why_unavailable(command)
+
     def run_command(self, name: str) -> None:
         match name:
             case "follow":

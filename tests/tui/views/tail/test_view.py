@@ -304,7 +304,7 @@ async def test_records_of_yesterday_are_written_with_their_day(tails: Tails) -> 
         await give(ui, tails.last, numbered(0, 1))
         assert ui.lines[4].startswith("  14:00:00.000 ")
         await ui.pass_time(86_400)
-        assert ui.lines[4].startswith("  Nov 23 14:00 ")
+        assert ui.lines[4].startswith("  Mon 14:00:0")
 
 
 async def test_views_do_not_pile_up(tails: Tails) -> None:
