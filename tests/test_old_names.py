@@ -141,7 +141,7 @@ def test_released_members_type_aliases_and_parameters_still_work() -> None:
         [sys.executable, tool, "check", *releases], capture_output=True, text=True, check=False
     )
 
-    assert len(releases) >= 2
+    assert len(releases) >= 3
     assert (done.stdout.splitlines(), done.stderr, done.returncode) == ([], "", 0)
 
 

@@ -2,6 +2,7 @@
 
     PYTHONPATH=CHECKOUT/src python tests/tools/released_api.py record FILE.json.gz
     python tests/tools/released_api.py check FILE.json.gz...
+    python tests/tools/released_api.py find NAME
 
 The API consists of modules, type aliases, functions, classes, their members and their parameters, but not constants.
 """
@@ -14,6 +15,7 @@ import gzip
 import inspect
 import json
 import pkgutil
+import re
 import sys
 import warnings
 from collections.abc import Iterator
@@ -24,6 +26,7 @@ from pathlib import Path
 
 import ktui
 
+RECORDED = Path(__file__).parents[1] / "support/released_api"
 Signature = dict[str, list[str]]
 
 
@@ -115,16 +118,25 @@ def breakage(path: str, released: Signature | None) -> str | None:
     return None
 
 
+def load(*files: str | Path) -> dict[str, Signature | None]:
+    api = {}
+    # The later release wins where two disagree, as they do about the order of `PollState`'s fields.
+    for file in files:
+        api |= json.loads(gzip.decompress(Path(file).read_bytes()))
+    return api
+
+
 def main(command: str, *files: str) -> None:
     warnings.simplefilter("ignore", DeprecationWarning)
     if command == "record":
         Path(*files).write_bytes(gzip.compress(json.dumps(dict(public_api()), indent=0).encode(), mtime=0))
         return
-    api = {}
-    # The later release wins where two disagree, as they do about the order of `PollState`'s fields.
-    for file in files:
-        api |= json.loads(gzip.decompress(Path(file).read_bytes()))
-    for path, released in api.items():
+    if command == "find":
+        (name,) = files
+        found = [path for path in load(*sorted(RECORDED.glob("*.json.gz"))) if name in re.split("[.:]", path)]
+        sys.stdout.write("".join(f"{path}\n" for path in found) or f"{name} is not a released name\n")
+        return
+    for path, released in load(*files).items():
         if problem := breakage(path, released):
             sys.stdout.write(f"{path} {problem}\n")
 
