@@ -240,6 +240,13 @@ def smoke_test(temp_dir: Path, what: str) -> None:
     log_step(f"the {what} installs and runs with the dependencies in {PROGRAM_LOCK.name}")
 
 
+def check_wheel_types(temp_dir: Path) -> None:
+    """Type-check a program against the installed wheel, outside the repository, as its users would."""
+    program = shutil.copy(ROOT / "tests/tools/typed_program.py", temp_dir)
+    command = [VENV / "bin/mypy", "--strict", "--python-executable", temp_dir / "venv/bin/python", program]
+    run_captured(command, "checking a program's types against the wheel", temp_dir)
+
+
 # --- the commands ---
 
 
@@ -349,6 +356,7 @@ def command_dist(arguments: list[str]) -> None:
         )
         pip_install(python, ["--no-deps", wheel], "installing the wheel")
         smoke_test(temp_dir, "wheel")
+        check_wheel_types(temp_dir)
         log_step("building the single file")
         run_check(
             "the single file failed verification",

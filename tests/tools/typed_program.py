@@ -1,0 +1,11 @@
+"""A program that uses ktui as a library. `dev.py dist` checks its types against the installed wheel."""
+
+import ktui
+from ktui.adapters.changes.topic_spec import CreateTopic
+from ktui.adapters.common.addresses import Address
+
+version: str = ktui.__version__
+port: int = Address("localhost", 9092).port
+change = CreateTopic("orders", partitions=3)
+# In strict mode, this comment is an error unless mypy finds the mistake.
+CreateTopic("orders", partitions="three")  # type: ignore[arg-type]
