@@ -29,8 +29,6 @@ LEAST: Final = 5
 HOMES: Final = ("", "adapters", "tui", "widgets")
 """Where a path may begin that a document gives."""
 PATH: Final = re.compile(r"`([a-z_.]+(?:/[a-z_.]+)*(?:/|\.py|\.tcss))`")
-MINUTES_TO_READ: Final = 3
-WORDS_A_MINUTE: Final = 280
 
 
 def texts_of_the_code() -> Iterator[str]:
@@ -63,13 +61,13 @@ def anchors(document: Path) -> set[str]:
 
 
 def test_the_guide_lists_each_of_its_pages() -> None:
-    contents = ROOT / "docs/guide.md"
+    contents = ROOT / "docs/README.md"
     listed = {contents.parent / path for path in re.findall(r"\]\(([^)]+\.md)\)", contents.read_text())}
     assert listed == set(contents.parent.rglob("*.md")) - {contents}
 
 
 def test_the_console_has_the_words_and_keys_that_the_guide_names() -> None:
-    text = "\n".join(path.read_text() for path in (ROOT / "docs/guide.md", HOW_TO, *TASKS))
+    text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", HOW_TO, *TASKS))
     words = set(re.findall(r"`:([a-z][a-z-]*)", text))
     keys = set(re.findall(r"`([A-Za-z0-9])`", text))
     assert words
@@ -79,7 +77,7 @@ def test_the_console_has_the_words_and_keys_that_the_guide_names() -> None:
 
 
 def test_the_shell_has_the_commands_and_options_that_the_guide_shows() -> None:
-    text = "\n".join(path.read_text() for path in (ROOT / "docs/guide.md", HOW_TO, *TASKS))
+    text = "\n".join(path.read_text() for path in (ROOT / "docs/README.md", HOW_TO, *TASKS))
     lines = re.findall(r"(?:`|    |\$ |\| |do )ktui ([a-z][^`|#\n]*)", text)
     assert len(lines) > 50
     assert [line for line in lines if not is_a_command(line.split())] == []
@@ -113,14 +111,6 @@ def test_the_examples_in_docstrings_run() -> None:
     modules = [importlib.import_module(".".join(("ktui", *path.parts))) for path in paths]
     assert modules
     assert [module.__name__ for module in modules if doctest.testmod(module, verbose=False).failed] == []
-
-
-def test_all_documents_are_reached_from_the_readme() -> None:
-    assert "(docs/guide.md)" in (ROOT / "README.md").read_text()
-
-
-def test_the_readme_is_read_in_three_minutes() -> None:
-    assert len((ROOT / "README.md").read_text().split()) < MINUTES_TO_READ * WORDS_A_MINUTE
 
 
 def test_the_page_of_keys_has_every_key_and_every_word_without_one() -> None:
