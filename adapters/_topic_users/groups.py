@@ -16,6 +16,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
+from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import EMPTY_STATES, REBALANCING_STATES, GroupListing, GroupType
 from ktui.adapters.groups.reading import (
     GROUPS_PER_REQUEST,
@@ -24,7 +25,7 @@ from ktui.adapters.groups.reading import (
     batches,
     read_groups,
 )
-from ktui.adapters.groups.requests._topologies import Topology, describe_topologies
+from ktui.adapters.groups.requests._topologies import describe_topologies
 from ktui.adapters.groups.requests.list_groups import list_groups
 
 _MAX_DESCRIBED_GROUPS: Final = 50

@@ -17,9 +17,10 @@ from ktui.adapters._topic_users.names import CHANGELOG, REPARTITION, guess_owner
 from ktui.adapters._topic_users.sources import UserSources
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import EMPTY_STATES, GroupListing, GroupType
 from ktui.adapters.groups.reading import GroupReport
-from ktui.adapters.groups.requests._topologies import Topology, describe_topologies
+from ktui.adapters.groups.requests._topologies import describe_topologies
 
 _STREAMS_ASSIGNOR: Final = "stream"
 _BY_TOPOLOGY: Final = "the group's topology"

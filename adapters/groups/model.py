@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, run_steps_sync, step_chunks
+from ktui.adapters.groups._topology import Topology
 from ktui.frozen import frozen
 
 
@@ -35,6 +36,13 @@ class Committed(NamedTuple):
         Deleted records before the log start offset `first` are not counted.
         """
         return max(0, end - max(self.offset, first)) if self.told_lag is None else self.told_lag
+
+    def _offset_for_loss(self, first: int) -> int:
+        """Return the offset from which the records before the log start offset `first` count as lost.
+
+        A share group without lag has acknowledged them all, even if its start offset trails behind.
+        """
+        return max(self.offset, first) if self.told_lag == 0 else self.offset
 
     def is_beyond(self, end: int) -> bool:
         """Return whether the offset is beyond `end`, as happens when a topic is recreated or loses records.
@@ -94,6 +102,10 @@ class Member:
     """Partition indexes by topic, or None if the protocol has no assignment or it cannot be decoded."""
     session_s: float | None = None
     """The session timeout, or None if unknown. Only `__consumer_offsets` has it, and only for classic members."""
+    subscribed: tuple[str, ...] | None = None
+    """The sorted names of the subscribed topics, or None if unknown. Classic members resolve patterns themselves."""
+    subscribed_regex: str | None = None
+    """The regular expression that the coordinator resolves for a member that uses the consumer protocol."""
 
 
 @frozen
@@ -105,6 +117,8 @@ class GroupDescription:
     members: tuple[Member, ...]
     assignor: str
     """The name of the partition assignor, or empty if there is none or it was not reported."""
+    topology: Topology | None = None
+    """The topics of a streams group, or None for other groups and if they were not reported."""
 
     @property
     def is_live(self) -> bool:

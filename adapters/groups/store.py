@@ -300,7 +300,8 @@ class GroupStore:
             for key in common_partitions(offsets, ends):
                 (end, at), start = ends[key], self._ranges.starts.get(key)
                 lag = offsets[key].lag(end, start or 0)
-                series.setdefault(key, LagSeries()).add(Sample(at, offsets[key].offset, end, lag, start))
+                offset = offsets[key]._offset_for_loss(start or 0)
+                series.setdefault(key, LagSeries()).add(Sample(at, offset, end, lag, start))
                 if pace.is_over():
                     yield
                     pace.restart()

@@ -85,7 +85,7 @@ def test_a_share_group(real: Real) -> None:
         terminal.type("group sharing")
         terminal.press("enter")
         terminal.wait_for("lag 4", 30)
-    assert "share group" in real.refused(1, "group", "reset", "sharing", "--to-earliest", "--execute")
+    assert "1 active member" in real.refused(1, "group", "reset", "sharing", "--to-earliest", "--execute")
     assert "only be changed while the group is inactive" in real.refused(
         1, "group", "delete", "sharing", "--confirm", "sharing"
     )

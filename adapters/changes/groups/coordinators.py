@@ -10,7 +10,7 @@ from typing import Final, TypeVar
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
 from ktui.adapters.client.client import Send, before_change
-from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import (
     ErrorCode,
@@ -151,6 +151,10 @@ async def _describe_group(admin: AdminClient, listed: GroupListing) -> CurrentGr
     name = listed.name
 
     async def read(link: Link) -> GroupReport:
+        if listed.type is GroupType.SHARE and not await supports(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS):
+            raise NotSupportedError(
+                f"{name} was not changed: share group offsets require Kafka 4.1 or later."
+            )
         group = (await read_groups(link, [listed]))[name]
         if group.has_moved:
             raise error_for_code(

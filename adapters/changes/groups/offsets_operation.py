@@ -44,6 +44,11 @@ class OffsetsOperation(Operation[O]):
     did: ClassVar[str]
     """The past participle used in result messages, such as `set`."""
 
+    def _api_for(self, change: O) -> ApiKey:
+        """Return the API key of the request for this change, which can depend on the group's type."""
+        del change
+        return self.api
+
     def subject(self, change: O) -> ChangeSubject:
         return ChangeSubject(SubjectKind.GROUP, (change.group,))
 
@@ -84,7 +89,7 @@ class OffsetsOperation(Operation[O]):
             return acknowledged_evidence(f"{change.group} is already at these offsets. Nothing was sent.")
         context.report_sent(plan)
         send = partial(self.send, change=change)
-        sending = change_group(context.admin, self.api, change.group, send, context.timeout_s)
+        sending = change_group(context.admin, self._api_for(change), change.group, send, context.timeout_s)
         results, lost = await context.await_response(sending)
         if results is None:
             return ChangeEvidence(

@@ -75,6 +75,8 @@ class ResetOffsets(OffsetsChange):
     file: str = ""
     """The file from which the offsets in `listed` were read."""
     listed: Mapping[TopicPartition, int] = field(default_factory=dict, hash=False)
+    is_share_group: bool = False
+    """Set during planning. A share group's partitions are all in `moves`, because its reset also discards state."""
 
     @property
     def time_text(self) -> str:

@@ -1,18 +1,20 @@
 """Deletes a group's committed offsets for some topics. The group may have members, as long as none consumes
-those topics.
+those topics. A share group must be empty.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from dataclasses import replace
+from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.groups import _share_groups
 from ktui.adapters.changes.groups.coordinators import (
     CurrentGroup,
+    reject_active_group,
     reject_hidden_topics,
-    reject_share_group,
     require_group,
 )
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
@@ -28,9 +30,15 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
+from ktui.adapters.groups.requests._share_offsets import delete_share_offsets
 from ktui.adapters.groups.requests.delete_groups import delete_offsets
 from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
+
+_SHARE_WARNING: Final = (
+    "This also discards the share group's acknowledgements and delivery counts. If the group consumes these topics "
+    "again, share.auto.offset.reset decides where it starts."
+)
 
 
 @frozen
@@ -40,10 +48,12 @@ class DeleteGroupOffsets(OffsetsChange):
     topics: tuple[str, ...]
     offsets: tuple[tuple[str, int, int], ...] = ()
     """The (topic, partition, offset) entries to delete. Set during planning."""
+    is_share_group: bool = False
+    """Set during planning."""
 
 
 class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
-    """The operation that deletes a group's committed offsets with OffsetDelete."""
+    """The operation that deletes a group's committed offsets with OffsetDelete or DeleteShareGroupOffsets."""
 
     name = "delete-group-offsets"
     change = DeleteGroupOffsets
@@ -80,12 +90,12 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     def kafka_command_args(self, change: DeleteGroupOffsets) -> tuple[str, ...]:
         topics = (word for topic in change.topics for word in ("--topic", topic))
-        return ("kafka-consumer-groups.sh", "--delete-offsets", "--group", change.group, *topics)
+        script = "kafka-share-groups.sh" if change.is_share_group else "kafka-consumer-groups.sh"
+        return (script, "--delete-offsets", "--group", change.group, *topics)
 
     async def plan(self, context: PlanContext, change: DeleteGroupOffsets) -> PlanDraft:
         state = await require_group(context.admin, change.group)
         prefix = f"{change.group} was not changed"
-        reject_share_group(state, prefix)
         _check_topics_not_consumed(state, change, prefix)
         await reject_hidden_topics(context.admin, state, change.topics, prefix)
         chosen = tuple(
@@ -94,15 +104,21 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         if not chosen:
             text = f"{prefix}: it has no offsets for {', '.join(change.topics)}."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
+        change = replace(change, offsets=chosen, is_share_group=_share_groups.is_share_group(state))
         return PlanDraft(
-            replace(change, offsets=chosen),
-            request=f"OffsetDelete: {change.group}, {counted(len(chosen), 'partition')}",
+            change,
+            request=f"{self._api_for(change).title}: {change.group}, {counted(len(chosen), 'partition')}",
             undo="Restore the previous offsets with `ktui group reset`. The plan and the audit log list those "
             "offsets.",
             facts=tuple(f"{topic} {index}   {offset:,} → none" for topic, index, offset in chosen[:200]),
-            warnings=await overwrite_warnings(context.admin, state, change.topics),
+            warnings=(_SHARE_WARNING,)
+            if change.is_share_group
+            else await overwrite_warnings(context.admin, state, change.topics),
             receiver=state.coordinator_text,
         )
+
+    def _api_for(self, change: DeleteGroupOffsets) -> ApiKey:
+        return ApiKey.DELETE_SHARE_GROUP_OFFSETS if change.is_share_group else self.api
 
     def parameters(self, plan: ChangePlan, change: DeleteGroupOffsets) -> Mapping[str, object]:
         """Return the topics and the deleted offsets for the audit log."""
@@ -122,7 +138,8 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return [(topic, index) for topic, index, _ in change.offsets]
 
     async def send(self, link: Link, change: DeleteGroupOffsets) -> Mapping[TopicPartition, ChangeResult]:
-        return await delete_offsets(link, change.group, self.keys(change))
+        send = delete_share_offsets if change.is_share_group else delete_offsets
+        return await send(link, change.group, self.keys(change))
 
     async def has_taken_effect(self, admin: AdminClient, change: DeleteGroupOffsets) -> bool:
         """Return whether the group no longer has any of the deleted offsets."""
@@ -140,7 +157,9 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
 
 def _check_topics_not_consumed(state: CurrentGroup, change: DeleteGroupOffsets, prefix: str) -> None:
-    """Raise RequestError if a member of the group is consuming any of the topics."""
+    """Raise RequestError if a member of the group is consuming any of the topics, or a share group has members."""
+    if _share_groups.is_share_group(state):
+        reject_active_group(state, prefix)
     consumed = next((topic for topic in change.topics if state.seen.reads(topic)), None)
     if consumed is not None:
         code = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC

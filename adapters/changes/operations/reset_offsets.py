@@ -10,6 +10,7 @@ from typing import Final
 from ktui.adapters.changes._offsets_at_time import require_offsets_at_time
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
+from ktui.adapters.changes.groups import _share_groups
 from ktui.adapters.changes.groups._streams_state import streams_state_warnings
 from ktui.adapters.changes.groups.coordinators import (
     ACTIVE_GROUP_CODES,
@@ -19,7 +20,6 @@ from ktui.adapters.changes.groups.coordinators import (
     format_group_partition,
     may_have_hidden_offsets,
     reject_active_group,
-    reject_share_group,
     require_group,
 )
 from ktui.adapters.changes.groups.offsets_file import read_offsets
@@ -55,6 +55,7 @@ from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.dead_letters.masks import DeadLetterMasks
+from ktui.adapters.groups.requests._share_offsets import alter_share_offsets
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
 from ktui.adapters.groups.requests.group_offsets import fetch_offsets
 from ktui.adapters.parsing.fields import Values, ZonedTimestamp
@@ -132,58 +133,57 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     def kafka_command_args(self, change: ResetOffsets) -> tuple[str, ...]:
         if change.aim in (ResetTarget.TIME, ResetTarget.SKIP):
             return ()
+        if change.is_share_group and change.aim is ResetTarget.SHIFT:
+            return ()
         is_whole = not change.only and change.aim is not ResetTarget.FILE
         scope = ("--all-topics",) if is_whole else _topic_args(change)
+        script = "kafka-share-groups.sh" if change.is_share_group else "kafka-consumer-groups.sh"
         return (
-            "kafka-consumer-groups.sh", "--group", change.group, "--reset-offsets",
+            script, "--group", change.group, "--reset-offsets",
             *_target_args(change), *scope, "--execute",
         )  # fmt: skip
 
     async def plan(self, context: PlanContext, change: ResetOffsets) -> PlanDraft:
         prefix = f"{change.group} was not changed"
         state = await _describe_group(context.admin, change)
-        reject_share_group(state, prefix)
         reject_active_group(state, prefix)
-        topics = await _describe_topics(context.admin, change, state.offsets)
-        keys, warnings = _select_partitions(change, state.offsets, topics)
+        change = replace(change, is_share_group=_share_groups.is_share_group(state))
+        known = () if change.only else await _share_groups.known_partitions(context.admin, state)
+        topics = await _describe_topics(context.admin, change, known)
+        keys, warnings = _select_partitions(change, known, topics)
         if not keys:
-            known = state.unseen or "it has no committed offsets"
-            text = f"{prefix}: {known}. Specify a topic to set offsets for."
+            reason = state.unseen or "it has no committed offsets"
+            text = f"{prefix}: {reason}. Specify a topic to set offsets for."
             raise RequestError(ErrorCode.INVALID_REQUEST, error_code_name(ErrorCode.INVALID_REQUEST), text)
-        targets = await _compute_target_offsets(context.admin, change, keys, topics, state.offsets)
+        targets = await _compute_target_offsets(context.admin, change, keys, topics, state)
         if change.aim is ResetTarget.OFFSET:
             reject_timestamp_offset(change.value, targets.ends.values(), prefix, "--to-time")
-        moves = tuple(
-            PlannedOffset(*key, state.offsets.get(key), offset)
-            for key, offset in targets.offsets.items()
-            if state.offsets.get(key) != offset
-        )
+        change = _with_moves(change, targets)
         if not change.only and await may_have_hidden_offsets(context.admin, state):
             warnings.append(_HIDDEN_OFFSETS_WARNING)
-        running, stateful = await gather_pair(
-            overwrite_warnings(context.admin, state, {topic for topic, _ in keys}),
-            streams_state_warnings(context.admin, state),
-        )
-        stays = {key: offset for key, offset in targets.offsets.items() if state.offsets.get(key) == offset}
-        positions = {(move.topic, move.index): move.after for move in moves[:_MAX_PLAN_LINES]}
+        about_clients = await _client_warnings(context.admin, state, {topic for topic, _ in keys})
+        positions = {(move.topic, move.index): move.after for move in change.moves[:_MAX_PLAN_LINES]}
         describe = partial(
             summarize_record, masks=DeadLetterMasks(context.target.mask_rules), zone=change.zone
         )
         unread = await preview_next_records(context.admin, topics, positions, targets.ends, describe)
         skipped = (
             f"{change.group} will skip {format_group_partition(key)} offset {record.offset:,}: "
-            f"{describe(record)}.{_gap_note(state.offsets[key], record.offset)}"
+            f"{describe(record)}.{_gap_note(targets.current[key], record.offset)}"
             for key, record in targets.skipped.items()
         )
         leading = _leading_warnings(change, state)
         return PlanDraft(
-            replace(change, moves=moves, stays=stays),
-            request=f"OffsetCommit: {change.group}, {counted(len(moves), 'partition')}",
+            change,
+            request=f"{self._api_for(change).title}: {change.group}, {counted(len(change.moves), 'partition')}",
             undo=_NEW_GROUP_UNDO if state.is_new else _UNDO,
-            warnings=(*leading, *skipped, *running, *stateful, *warnings, *targets.warnings),
-            facts=tuple(_plan_lines(moves, targets.ends, len(keys), unread)),
+            warnings=(*leading, *skipped, *about_clients, *warnings, *targets.warnings),
+            facts=tuple(_plan_lines(change.moves, targets.ends, len(keys), unread)),
             receiver=state.coordinator_text,
         )
+
+    def _api_for(self, change: ResetOffsets) -> ApiKey:
+        return ApiKey.ALTER_SHARE_GROUP_OFFSETS if change.is_share_group else self.api
 
     def parameters(self, plan: ChangePlan, change: ResetOffsets) -> Mapping[str, object]:
         """Return the reset target and each partition's old and new offset for the audit log."""
@@ -197,12 +197,16 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         """Return the change with its topics filled in from the group's committed offsets, if none were named."""
         if change.only:
             return change
-        topics = sorted({topic for topic, _ in (await _describe_group(admin, change)).offsets})
+        known = await _share_groups.known_partitions(admin, await _describe_group(admin, change))
+        topics = sorted({topic for topic, _ in known})
         return replace(change, only=tuple((topic, None) for topic in topics))
 
     async def recheck(self, admin: AdminClient, change: ResetOffsets) -> None:
-        """Raise RequestError if the group now has active members."""
-        reject_active_group(await _describe_group(admin, change), f"{change.group} was not changed")
+        """Raise RequestError if the group now has active members, or was a share group and is gone."""
+        if change.is_share_group:
+            await _share_groups.recheck_share_group(admin, change.group)
+        else:
+            reject_active_group(await _describe_group(admin, change), f"{change.group} was not changed")
 
     def topics(self, change: ResetOffsets) -> Collection[str]:
         return change.topics
@@ -212,10 +216,13 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return _new_offsets(change).keys()
 
     async def send(self, link: Link, change: ResetOffsets) -> Mapping[TopicPartition, ChangeResult]:
-        return await commit_offsets(link, change.group, _new_offsets(change))
+        send = alter_share_offsets if change.is_share_group else commit_offsets
+        return await send(link, change.group, _new_offsets(change))
 
     async def has_taken_effect(self, admin: AdminClient, change: ResetOffsets) -> bool:
         """Return whether the group's committed offsets match the planned ones."""
+        if change.is_share_group:
+            return await _has_share_group_moved(admin, change)
         return _new_offsets(change).items() <= (await _fetch_committed_offsets(admin, change.group)).items()
 
     def success_message(self, change: ResetOffsets) -> str:
@@ -234,6 +241,38 @@ def _new_offsets(change: ResetOffsets) -> dict[TopicPartition, int]:
     return {(move.topic, move.index): move.after for move in change.moves}
 
 
+def _with_moves(change: ResetOffsets, targets: _TargetOffsets) -> ResetOffsets:
+    """Return the change with its partitions divided into those that move and those already at the target."""
+    stays = {} if change.is_share_group else dict(targets.offsets.items() & targets.current.items())
+    moves = tuple(
+        PlannedOffset(*key, targets.current.get(key), offset)
+        for key, offset in targets.offsets.items()
+        if key not in stays
+    )
+    return replace(change, moves=moves, stays=dict(sorted(stays.items())))
+
+
+async def _client_warnings(
+    admin: AdminClient, state: CurrentGroup, topics: Collection[str]
+) -> tuple[str, ...]:
+    """Warn about clients that may undo the reset or that keep state. A share group has neither."""
+    if _share_groups.is_share_group(state):
+        return ()
+    running, stateful = await gather_pair(
+        overwrite_warnings(admin, state, topics), streams_state_warnings(admin, state)
+    )
+    return (*running, *stateful)
+
+
+async def _has_share_group_moved(admin: AdminClient, change: ResetOffsets) -> bool:
+    """Return whether a share group is at the planned offsets. That proves nothing if it already was before."""
+    planned = _new_offsets(change)
+    ranges = all_values(await admin.client.offset_ranges(list(planned)))
+    ends = {key: found.end for key, found in ranges.items()}
+    positions = await _share_groups.read_positions(admin, await require_group(admin, change.group), ends)
+    return positions.offsets == planned and any(move.before != move.after for move in change.moves)
+
+
 async def _fetch_committed_offsets(admin: AdminClient, group: str) -> Mapping[TopicPartition, int]:
     listed = await find_group(admin, group)
 
@@ -249,7 +288,7 @@ async def _fetch_committed_offsets(admin: AdminClient, group: str) -> Mapping[To
 
 
 async def _describe_topics(
-    admin: AdminClient, change: ResetOffsets, offsets: Mapping[TopicPartition, int]
+    admin: AdminClient, change: ResetOffsets, known: Sequence[TopicPartition]
 ) -> dict[str, TopicDescription]:
     """Return the metadata of the topics to reset.
 
@@ -258,14 +297,14 @@ async def _describe_topics(
     named = [name for name, _ in change.only]
     if named:
         return {name: await require_topic(admin, name) for name in dict.fromkeys(named)}
-    return dict(await admin.describe_topics(list(dict.fromkeys(topic for topic, _ in offsets))))
+    return dict(await admin.describe_topics(list(dict.fromkeys(topic for topic, _ in known))))
 
 
 def _select_partitions(
-    change: ResetOffsets, offsets: Mapping[TopicPartition, int], topics: Mapping[str, TopicDescription]
+    change: ResetOffsets, known: Sequence[TopicPartition], topics: Mapping[str, TopicDescription]
 ) -> tuple[list[TopicPartition], list[str]]:
     """Return the partitions to reset, and a warning about any that are skipped because they are offline or missing."""
-    wanted = sorted(offsets) if not change.only else []
+    wanted = list(known)
     for name, indexes in change.only:
         existing = [partition.index for partition in topics[name].partitions]
         missing = [index for index in indexes or () if index not in existing]
@@ -282,9 +321,10 @@ def _select_partitions(
 
 @frozen
 class _TargetOffsets:
-    """The computed offsets of a reset, with each partition's end offset, the skipped records and any warnings."""
+    """The computed offsets of a reset, with the current and end offsets, the skipped records and any warnings."""
 
     offsets: Mapping[TopicPartition, int]
+    current: Mapping[TopicPartition, int]
     ends: Mapping[TopicPartition, int]
     skipped: Mapping[TopicPartition, Record]
     warnings: tuple[str, ...]
@@ -295,12 +335,13 @@ async def _compute_target_offsets(
     change: ResetOffsets,
     keys: Sequence[TopicPartition],
     topics: Mapping[str, TopicDescription],
-    offsets: Mapping[TopicPartition, int],
+    state: CurrentGroup,
 ) -> _TargetOffsets:
     """Compute the new offset of each partition, clamped to the partition's valid range."""
     client, leaders = admin.client, LeaderMap(topics.values())
     ranges = all_values(await client.offset_ranges(keys, leaders))
     first, end = {key: ranges[key].first for key in keys}, {key: ranges[key].end for key in keys}
+    offsets, warnings = await _current_offsets(admin, change, state, end)
     at_time: Mapping[TopicPartition, int] = {}
     if change.aim is ResetTarget.TIME:
         undone = f"{change.group} was not changed"
@@ -331,13 +372,22 @@ async def _compute_target_offsets(
         targets[key] = min(max(wanted, first[key]), end[key])
         if targets[key] != wanted:
             clamped.append(format_group_partition(key))
-    names = ", ".join(clamped[:5]) + (", …" if len(clamped) > 5 else "")
-    warnings = (
-        (f"The offset is out of range for {names}. The nearest valid offset will be used.",)
-        if clamped
-        else ()
-    )
-    return _TargetOffsets(targets, end, skipped, warnings)
+    if clamped:
+        names = ", ".join(clamped[:5]) + (", …" if len(clamped) > 5 else "")
+        warnings.append(f"The offset is out of range for {names}. The nearest valid offset will be used.")
+    return _TargetOffsets(targets, offsets, end, skipped, tuple(warnings))
+
+
+async def _current_offsets(
+    admin: AdminClient, change: ResetOffsets, state: CurrentGroup, ends: Mapping[TopicPartition, int]
+) -> tuple[Mapping[TopicPartition, int], list[str]]:
+    """Return the offsets that the reset starts from, and the warnings about them."""
+    if not change.is_share_group:
+        return state.offsets, []
+    positions = await _share_groups.read_positions(admin, state, ends)
+    if change.aim is ResetTarget.SKIP:
+        _share_groups.reject_inexact_skip(positions, f"{change.group} was not changed")
+    return positions.offsets, list(_share_groups.reset_warnings(positions))
 
 
 def _gap_note(committed: int, skipped: int) -> str:
@@ -387,7 +437,10 @@ async def _describe_group(admin: AdminClient, change: ResetOffsets) -> CurrentGr
 def _leading_warnings(change: ResetOffsets, state: CurrentGroup) -> Iterator[str]:
     """Yield the warnings that are shown first: that the group will be created, and the target time."""
     if state.is_new:
-        yield f"Group {change.group} does not exist and will be created. Check that the name is correct."
+        yield (
+            f"Group {change.group} does not exist and will be created as a consumer group. Check that the name is "
+            "correct."
+        )
     if change.aim is ResetTarget.TIME:
         yield (f"Target: first record at or after {change.time_text}.{future_time_warning(change.value)}")
 

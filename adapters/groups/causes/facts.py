@@ -257,6 +257,8 @@ class GroupFacts:
     is_partial: bool = False
     """Whether the group has, or may have, offsets on topics that this principal may not describe."""
     is_share_group: bool = False
+    missing_sources: tuple[str, ...] = ()
+    """The source topics of a streams group that do not exist."""
 
     @property
     def is_empty(self) -> bool:

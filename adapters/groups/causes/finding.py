@@ -23,6 +23,7 @@ class LagCause(StrEnum):
     REBALANCING = "rebalancing"
     RECORDS_LOST = "records-lost"
     BEYOND_END = "beyond-end"
+    MISSING_SOURCE_TOPIC = "missing-source-topic"
 
 
 @frozen
@@ -131,9 +132,17 @@ class BeyondEndEvidence:
     end: int
 
 
+@frozen
+class _MissingSourceEvidence:
+    """The evidence that a streams group's source topic does not exist (`missing-source-topic`)."""
+
+    is_running: bool
+
+
 Evidence = (
     StuckRecordEvidence | OpenTransactionEvidence | MemberChurnEvidence | ThroughputEvidence
     | NoMembersEvidence | BrokerEvidence | RebalanceEvidence | LostRecordsEvidence | BeyondEndEvidence
+    | _MissingSourceEvidence
 )  # fmt: skip
 
 
@@ -149,3 +158,5 @@ class Finding:
     key: bytes | None = None
     producer_id: int | None = None
     since: float | None = None
+    is_share_group: bool = False
+    """Whether the advice must be for a share group."""

@@ -59,7 +59,7 @@ def is_inconclusive(facts: GroupFacts) -> bool:
 
     If its history is known, a healthy group can be recognized immediately.
     """
-    if facts.watched_s >= MAX_INSPECTION_S:
+    if facts.watched_s >= MAX_INSPECTION_S or facts.missing_sources:
         return False
     if facts.is_awaited:
         return True

@@ -29,7 +29,7 @@ from ktui.adapters.groups.history.log_reader import ReadLimits, read_group_log
 from ktui.adapters.groups.history.model import GroupLog
 from ktui.adapters.groups.history.offsets_topic import OFFSETS, partition_of
 from ktui.adapters.groups.log_offsets import Parts, group_by_leader_async
-from ktui.adapters.groups.model import GroupListing, GroupType, Member
+from ktui.adapters.groups.model import GroupDescription, GroupListing, GroupType, Member
 from ktui.adapters.groups.oneshot import GroupReader, group_not_found_error
 from ktui.adapters.groups.reading import GroupReport, read_groups
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
@@ -128,6 +128,7 @@ class GroupInspection:
             unknown={**self._unknown, **unknown},
             is_partial=report.is_partial,
             is_share_group=group.type is GroupType.SHARE,
+            missing_sources=_missing_sources(state.snapshot, description),
         )
 
     async def until_settled(
@@ -364,6 +365,18 @@ class GroupInspection:
             watched_s=state.now - max(self._began_at, history.watched_from),
             reported_lag=None if committed is None else committed.told_lag,
         )
+
+
+def _missing_sources(snapshot: ClusterSnapshot, group: GroupDescription | None) -> tuple[str, ...]:
+    """Return the source topics of a streams group that do not exist.
+
+    No ACL can hide them, because a coordinator describes the group only to a principal who may describe them all.
+    Any other state than these two shows that the coordinator knows the topics, and that the snapshot is behind.
+    """
+    if group is None or group.topology is None or group.state not in ("NotReady", "Empty"):
+        return ()
+    sources = group.topology.sources if snapshot.is_loaded else ()
+    return tuple(name for name in sources if snapshot.topics.get(name) is None)
 
 
 # Conversion of commit log entries to the types that polling produces

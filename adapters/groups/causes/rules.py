@@ -20,6 +20,7 @@ from ktui.adapters.groups.causes.finding import (
     OpenTransactionEvidence,
     RebalanceEvidence,
     StuckRecordEvidence,
+    _MissingSourceEvidence,
 )
 from ktui.adapters.groups.causes.stalls import (
     exceeds_stall_timeout,
@@ -29,6 +30,7 @@ from ktui.adapters.groups.causes.stalls import (
     uses_manual_assignment,
 )
 from ktui.adapters.groups.causes.throughput_rules import find_throughput_causes
+from ktui.adapters.groups.model import Committed
 
 REBALANCE_S: Final = 12.0
 """The duration from which a rebalance is reported. Responsive members finish one sooner."""
@@ -45,7 +47,14 @@ _MIN_LOSS_LAG_S: Final = 10.0
 
 def diagnose_lag(facts: GroupFacts) -> tuple[Finding, ...]:
     """Apply all rules to the facts and return the findings, most urgent first."""
-    return tuple(finding for rule in RULES for finding in rule(facts))
+    findings = (finding for rule in RULES for finding in rule(facts))
+    return tuple(replace(finding, is_share_group=facts.is_share_group) for finding in findings)
+
+
+def _find_missing_sources(facts: GroupFacts) -> Iterator[Finding]:
+    """Yield a finding for each source topic of a streams group that does not exist."""
+    for topic in facts.missing_sources:
+        yield Finding(LagCause.MISSING_SOURCE_TOPIC, _MissingSourceEvidence(bool(facts.members)), topic)
 
 
 def find_broker_issues(facts: GroupFacts) -> Iterator[Finding]:
@@ -61,7 +70,8 @@ def find_lost_records(facts: GroupFacts) -> Iterator[Finding]:
     for part in facts.parts:
         if part.committed is None or part.start is None:
             continue
-        count, unread = max(0, part.start - part.committed), part.unread
+        offset = Committed(part.committed, part.reported_lag)._offset_for_loss(part.start)
+        count, unread = max(0, part.start - offset), part.unread
         if count:
             lost = LostRecordsEvidence(count, older_than=None if unread is None else unread.at)
             yield _partition_finding(part, LagCause.RECORDS_LOST, lost, offset=part.committed)
@@ -169,6 +179,8 @@ def find_unassigned_topics(facts: GroupFacts) -> Iterator[Finding]:
     Either the group no longer consumes the topic, or another application that shares the group is down.
     """
     is_settled = facts.moving_since is None and not may_be_flapping(facts.rosters, facts.now)
+    if facts.missing_sources:  # The coordinator then assigns no tasks at all.
+        return
     if not facts.members or not is_settled or any(member.assigned is None for member in facts.members):
         return
     by_topic: defaultdict[str, list[PartitionFacts]] = defaultdict(list)
@@ -220,6 +232,7 @@ def _partition_finding(
 
 RULES: Final[tuple[Callable[[GroupFacts], Iterator[Finding]], ...]] = (
     find_broker_issues,
+    _find_missing_sources,
     find_offsets_beyond_end,
     find_lost_records,
     find_open_transactions,

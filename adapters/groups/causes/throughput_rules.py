@@ -150,6 +150,8 @@ def _hot_partition_finding(facts: GroupFacts, part: PartitionFacts, pace: Member
 
 def _would_more_members_help(facts: GroupFacts, behind: Sequence[SlowMember]) -> bool:
     """Return whether most of the group is lagging and has partitions that new members could take over."""
+    if facts.is_share_group:  # Any number of its members can consume one partition.
+        return True
     busy = _active_partitions(facts)
     lagging = sum(len(member.parts) for member in behind)
     return len(facts.members) < len(busy) <= 2 * lagging and any(len(member.parts) > 1 for member in behind)
@@ -167,7 +169,8 @@ def _slow_members_finding(facts: GroupFacts, behind: Sequence[SlowMember], cause
     members, partitions = len(facts.members), len(_active_partitions(facts))
     needed = None
     if cause is LagCause.TOO_FEW_MEMBERS and read > 0:
-        needed = min(partitions, max(members + 1, math.ceil(members * written / read)))
+        needed = max(members + 1, math.ceil(members * written / read))
+        needed = needed if facts.is_share_group else min(partitions, needed)
     lagging = [part.key for member in behind for part in member.lagging_partitions(facts.now)]
     topics = {topic for topic, _ in lagging}
     starts = [member.pace.since for member in behind]

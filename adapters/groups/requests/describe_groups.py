@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
@@ -19,6 +20,7 @@ from ktui.adapters.client.protocol.authorized_operations import (
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.common.errors import ProtocolError, RequestError
+from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import GroupDescription, GroupType, Member
 
 GroupDescriptions = dict[str, GroupDescription | RequestError]
@@ -88,6 +90,7 @@ def _parse_classic_group(group: Any) -> GroupDescription | RequestError:
             member.client_id,
             member.client_host.lstrip("/"),
             read_assignment(bytes(member.member_assignment)) if is_consumer else None,
+            subscribed=_read_subscription(bytes(member.member_metadata)) if is_consumer else None,
         )
         for member in group.members
     )
@@ -116,6 +119,20 @@ def read_assignment(data: bytes) -> Mapping[str, tuple[int, ...]] | None:
     return assigned
 
 
+def _read_subscription(data: bytes) -> tuple[str, ...] | None:
+    """Decode the topics of a classic member's ConsumerProtocolSubscription, or return None if it is malformed.
+
+    Coordinators return no subscriptions during a rebalance.
+    """
+    wire = WireReader(data, is_flexible=False)
+    try:
+        with decoding("ConsumerProtocolSubscription"):
+            wire.int16()
+            return tuple(sorted(wire.string() for _ in range(wire.array_length(item_bytes=2))))
+    except ProtocolError:
+        return None
+
+
 def _parse_group(group: Any, parse_member: Any) -> GroupDescription | RequestError:
     """Convert a consumer, share or streams group's entry to a description or an error, using `parse_member`."""
     error = _group_error(group)
@@ -138,6 +155,8 @@ def _parse_member(member: Any) -> Member:
         member.client_id,
         member.client_host.lstrip("/"),
         assigned,
+        subscribed=tuple(sorted(map(str, member.subscribed_topic_names))),
+        subscribed_regex=getattr(member, "subscribed_topic_regex", None) or None,
     )
 
 
@@ -146,12 +165,13 @@ def _parse_streams_group(group: Any) -> GroupDescription | RequestError:
 
     Members are assigned tasks, and a task reads its partition of every source topic of its subtopology.
     """
-    topology = group.topology
+    parts = (None if group.topology is None else group.topology.subtopologies) or ()
+    topology = _parse_topology(parts) if parts else None
     sources = {
         part.subtopology_id: [
             *map(str, part.source_topics), *(str(topic.name) for topic in part.repartition_source_topics)
         ]
-        for part in (topology.subtopologies if topology is not None else None) or ()
+        for part in parts
     }  # fmt: skip
 
     def parse_member(entry: Any) -> Member:
@@ -166,7 +186,23 @@ def _parse_streams_group(group: Any) -> GroupDescription | RequestError:
             {topic: tuple(sorted(indexes)) for topic, indexes in partitions.items()} if is_known else None
         )
         return Member(
-            str(entry.member_id), entry.instance_id, entry.client_id, entry.client_host.lstrip("/"), assigned
+            str(entry.member_id),
+            entry.instance_id,
+            entry.client_id,
+            entry.client_host.lstrip("/"),
+            assigned,
+            subscribed=None if topology is None else topology.sources,
         )
 
-    return _parse_group(group, parse_member)
+    described = _parse_group(group, parse_member)
+    return described if isinstance(described, RequestError) else replace(described, topology=topology)
+
+
+def _parse_topology(subtopologies: Sequence[Any]) -> Topology:
+    return Topology(
+        tuple(sorted({str(name) for part in subtopologies for name in part.source_topics})),
+        tuple(
+            sorted({str(topic.name) for part in subtopologies for topic in part.repartition_source_topics})
+        ),
+        tuple(sorted({str(topic.name) for part in subtopologies for topic in part.state_changelog_topics})),
+    )

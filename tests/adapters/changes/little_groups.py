@@ -35,6 +35,8 @@ class LittleGroups:
     )
     members: dict[str, list[Mapping[str, Any]]] = field(default_factory=dict)
     types: dict[str, str] = field(default_factory=dict)
+    share_lags: dict[tuple[str, int], int] = field(default_factory=dict)
+    """The lag of share groups by partition. The default is unknown, as before Kafka 4.2."""
     rules: list[AclEntry] = field(default_factory=lambda: [READ])
     errors: dict[ApiKey, list[int]] = field(default_factory=dict)
     """Codes that a request is answered with, one after the other, and does nothing."""
@@ -62,6 +64,7 @@ class LittleGroups:
             ApiKey.DELETE_ACLS: self._delete_acls,
             ApiKey.SHARE_GROUP_DESCRIBE: self._describe_share,
             ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS: self._share_offsets,
+            ApiKey.ALTER_SHARE_GROUP_OFFSETS: self._alter_share_offsets,
         }
         for api, answering in answers.items():
             self.admin.link.answer(api, answering)
@@ -119,7 +122,34 @@ class LittleGroups:
         return {"groups": [{"group_id": str(name), "group_state": "Empty"} for name in request.group_ids]}
 
     def _share_offsets(self, request: Any) -> Mapping[str, Any]:
-        return {"groups": [{"group_id": str(group.group_id)} for group in request.groups]}
+        def topics(group: str) -> list[Mapping[str, Any]]:
+            return [
+                {
+                    "topic_name": key[0],
+                    "partitions": [
+                        {
+                            "partition_index": key[1],
+                            "start_offset": offset,
+                            "lag": self.share_lags.get(key, -1),
+                        }
+                    ],
+                }
+                for key, offset in self.offsets[group].items()
+            ]
+
+        names = [str(group.group_id) for group in request.groups]
+        return {"groups": [{"group_id": name, "topics": topics(name)} for name in names]}
+
+    def _alter_share_offsets(self, request: Any) -> Mapping[str, Any]:
+        code, responses = self._code(ApiKey.ALTER_SHARE_GROUP_OFFSETS), []
+        for topic in request.topics:
+            for part in topic.partitions if not code and self.takes_effect else ():
+                key = str(topic.topic_name), part.partition_index
+                self.offsets.setdefault(str(request.group_id), {})[key] = part.start_offset
+                self.share_lags.pop(key, None)
+            parts = [{"partition_index": part.partition_index} for part in topic.partitions]
+            responses.append({"topic_name": topic.topic_name, "partitions": parts})
+        return self._told(ApiKey.ALTER_SHARE_GROUP_OFFSETS, {"error_code": code, "responses": responses})
 
     def _fetch(self, request: Any) -> Mapping[str, Any]:
         return {"groups": [self._offsets(group) for group in request.groups]}

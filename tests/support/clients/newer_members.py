@@ -87,12 +87,16 @@ class ShareMember:
 class StreamsMember:
     """One that runs all tasks of a topology of one part."""
 
-    def __init__(self, port: int, group: str, topic: str) -> None:
+    def __init__(self, port: int, group: str, topic: str, changelogs: Sequence[str] = ()) -> None:
         self._broker = ControllerSocket(port)
         self._group = group
         self.id = str(uuid.uuid4())
+        logs = [
+            {"name": name, "partitions": 0, "replication_factor": 1, "topic_configs": []}
+            for name in changelogs
+        ]
         part = {
-            "subtopology_id": "0", "source_topics": [topic], "source_topic_regex": [], "state_changelog_topics": [],
+            "subtopology_id": "0", "source_topics": [topic], "source_topic_regex": [], "state_changelog_topics": logs,
             "repartition_sink_topics": [], "repartition_source_topics": [], "copartition_groups": [],
         }  # fmt: skip
         topology = {"epoch": 1, "subtopologies": [part]}

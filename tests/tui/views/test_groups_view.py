@@ -170,7 +170,7 @@ async def test_one_group_by_partition_and_by_member() -> None:
         assert ui.feed.wanted_groups == GroupInterest(True, frozenset({"billing"}))
         await ui.press("tab")
         assert ui.line_with("billing-1").split()[:6] == [
-            "billing-1", "10.0.0.7", "4", "orders", "0-2", "pa…",
+            "billing-1", "10.0.0.7", "4", "orders", "0-2", "p…",
         ]  # fmt: skip
         await ui.press("shift+tab", "enter")
         assert ui.lines[2].startswith("orders  ID")

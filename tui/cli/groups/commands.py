@@ -110,7 +110,7 @@ def history(target: ConnectionConfig, name: str, *, since: str, as_json: bool) -
 reset = ChangeCommand(
     "reset",
     "reset-offsets",
-    """Reset the committed offsets of consumer groups.
+    """Reset the committed offsets of consumer groups or share groups.
 
     This is a dry run unless you add --execute. The groups must have no active members.
 
@@ -159,7 +159,7 @@ delete_offsets = ChangeCommand(
     "delete-group-offsets",
     """Delete a group's committed offsets for some topics.
 
-    No member of the group may be subscribed to those topics.
+    No member of the group may be subscribed to those topics. A share group must have no members.
     """,
 )
 group.add_command(delete_offsets)

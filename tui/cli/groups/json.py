@@ -69,11 +69,14 @@ def _group_document(group: GroupListing, detail: GroupDetail | None) -> Json:
     """Return the JSON description of a group, with its assignor, members and partitions."""
     description = None if detail is None else detail.seen
     parts = None if detail is None else detail.parts
+    topology = None if description is None else description.topology
     return _group_summary(group, detail) | {
         "assignor": None if description is None else description.assignor or None,
         "members": None
         if description is None
         else [_member_document(member) for member in description.members],
+        "source_topics": None if topology is None else list(topology.sources),
+        "internal_topics": None if topology is None else list(topology.internal_topics),
         "partitions": None if parts is None else [_partition_document(part) for part in parts],
     }
 
@@ -86,6 +89,8 @@ def _member_document(member: Member) -> Json:
         "client_id": member.client_id,
         "host": member.host,
         "assigned": None if assigned is None else {topic: list(parts) for topic, parts in assigned.items()},
+        "subscribed_topics": None if member.subscribed is None else list(member.subscribed),
+        "subscribed_regex": member.subscribed_regex,
     }
 
 

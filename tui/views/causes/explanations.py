@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.formats import and_more, first_few
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
 from ktui.adapters.groups.causes.finding import (
@@ -23,10 +23,12 @@ from ktui.adapters.groups.causes.finding import (
     RebalanceEvidence,
     StuckRecordEvidence,
     ThroughputEvidence,
+    _MissingSourceEvidence,
 )
 from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconclusive
 from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one
 from ktui.adapters.transactions.verdict import TransactionStatus
+from ktui.tui.text._subscriptions import subscription_terms
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.transactions import abort_command, fence_command
@@ -48,6 +50,7 @@ TITLES: Final[Mapping[LagCause, str]] = {
     LagCause.REBALANCING: "stuck rebalance",
     LagCause.RECORDS_LOST: "records lost",
     LagCause.BEYOND_END: "offset beyond the log end",
+    LagCause.MISSING_SOURCE_TOPIC: "missing source topic",
 }
 
 
@@ -100,12 +103,28 @@ def explain_finding(finding: Finding, now: float) -> str:
             )
         case LostRecordsEvidence() as observed:
             return _explain_lost_records(observed, now)
-        case BeyondEndEvidence(committed, end):
+        case BeyondEndEvidence() as observed:
+            return _explain_beyond_end(observed, finding)
+        case _MissingSourceEvidence(is_running):
+            effect = "Its members get no tasks" if is_running else "It cannot start"
             return (
-                f"The committed offset is {number(committed)}, but the end offset is {number(end)}. The topic was"
-                " recreated or lost records. Consumers resume according to their offset reset policy."
-                " To choose the offset yourself, run ktui group reset."
+                f"The application reads {safe(finding.topic or '')}, which does not exist. {effect} until you create"
+                " the topic or correct the name in the application."
             )
+
+
+def _explain_beyond_end(observed: BeyondEndEvidence, finding: Finding) -> str:
+    """Explain what an offset beyond the end means for the group's consumers."""
+    offsets = f"{number(observed.committed)}, but the end offset is {number(observed.end)}"
+    if finding.is_share_group:
+        return (
+            f"The start offset is {offsets}. The share group skips all records before its start offset."
+            " To consume them, run ktui group reset."
+        )
+    return (
+        f"The committed offset is {offsets}. The topic was recreated or lost records. Consumers resume according"
+        " to their offset reset policy. To choose the offset yourself, run ktui group reset."
+    )
 
 
 def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: float) -> str:
@@ -118,6 +137,8 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
         if observed.waiting
         else ""
     )
+    if finding.is_share_group:
+        return _explain_stuck_share_partition(backlog, duration)
     if not observed.has_begun:
         offset_caveat = (
             ""
@@ -149,6 +170,15 @@ def _explain_stuck_record(observed: StuckRecordEvidence, finding: Finding, now: 
     return f"{subject} has been stuck on this record{key}{duration}, and {backlog}.{gap}{commit_caveat}{batch}{blocked}"
 
 
+def _explain_stuck_share_partition(backlog: str, duration: str) -> str:
+    """Explain a stall in a share group, whose records belong to no single member and need no skipping."""
+    return (
+        f"The share group's start offset has not moved{duration}, and {backlog}. An unacknowledged record is"
+        " delivered again after share.record.lock.duration.ms, and given up after share.delivery.count.limit"
+        " attempts. Check that the consumers still poll and acknowledge."
+    )
+
+
 def _format_partition_list(partitions: Sequence[TopicPartition]) -> str:
     """Format a shortened list of partitions, such as `orders-0, orders-1, orders-2 and 4 more`."""
     names = ", ".join(f"{safe(topic)}-{index}" for topic, index in partitions[:_MAX_LISTED_PARTITIONS])
@@ -170,9 +200,14 @@ def _explain_open_transaction(observed: OpenTransactionEvidence, finding: Findin
         else f"{safe(name)} (producer {transaction.producer_id})"
     )
     opened = "is open" if transaction.since is None else f"has been open for {age(now - transaction.since)}"
+    readers = (
+        "share groups with share.isolation.level=read_committed"
+        if finding.is_share_group
+        else "read_committed consumers"
+    )
     return (
         f"The transaction of {owner} {opened} and holds back {counted(observed.waiting, 'offset')} from"
-        f" read_committed consumers. {_transaction_advice(transaction, finding, now)}"
+        f" {readers}. {_transaction_advice(transaction, finding, now)}"
     )
 
 
@@ -330,10 +365,24 @@ def no_cause_message(facts: GroupFacts) -> str:
     if all(part.committed is None for part in facts.parts):
         return (
             uncommitted_partitions_message(facts)
+            or _unmatched_subscription_message(facts)
             or "The group has no committed offsets on topics that you can describe."
         )
     where = " on the topics that you can describe" if facts.is_empty and not facts.knows_past else ""
     return uncommitted_partitions_message(facts) or f"The group is not lagging{where}."
+
+
+def _unmatched_subscription_message(facts: GroupFacts) -> str | None:
+    """Return a message that names the subscriptions if no member of a stable group has partitions, or else None."""
+    if facts.state != "Stable" or any(member.assigned != {} for member in facts.members):
+        return None
+    names = sorted({text for member in facts.members for text in subscription_terms(member)})
+    if not names:
+        return None
+    return (
+        f"No member has partitions. The members subscribe to {safe(first_few(names, _MAX_LISTED_PARTITIONS))}."
+        " Check that such a topic exists, and that the consumers are authorized to describe it."
+    )
 
 
 def uncommitted_partitions_message(facts: GroupFacts) -> str | None:

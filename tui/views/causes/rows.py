@@ -22,7 +22,13 @@ COLUMNS: Final = (
 )
 _INDENT: Final = "  "
 _CRITICAL_CAUSES: Final = frozenset(
-    {LagCause.RECORDS_LOST, LagCause.BEYOND_END, LagCause.BROKER_TROUBLE, LagCause.NO_MEMBERS}
+    {
+        LagCause.RECORDS_LOST,
+        LagCause.BEYOND_END,
+        LagCause.BROKER_TROUBLE,
+        LagCause.NO_MEMBERS,
+        LagCause.MISSING_SOURCE_TOPIC,
+    }
 )
 
 
@@ -61,7 +67,7 @@ def finding_location(finding: Finding, group: str) -> Location:
     """
     if finding.cause is LagCause.BROKER_TROUBLE:
         return Location(ScreenName.EVENTS)
-    if finding.topic is None:
+    if finding.topic is None or finding.cause is LagCause.MISSING_SOURCE_TOPIC:
         return Location(ScreenName.GROUP, group)
     if finding.cause is LagCause.OPEN_TRANSACTION:
         return Location(ScreenName.TOPIC, finding.topic, "producers")

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
-from ktui.adapters.groups.model import GroupDetail, GroupPartition
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType
 from ktui.tui.cells.lag_cells import committed_cell, is_behind, part_lag_cell, time_lag_cell
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
@@ -39,6 +39,7 @@ class GroupDetailOptions(NamedTuple):
     keymap: Mapping[str, str] | None = {}
     """The key bindings used in advice, or None in a replay, where no advice is given."""
     glyphs: Glyphs = Glyphs.BLOCKS
+    group_type: GroupType | None = None
 
 
 def group_lines(detail: GroupDetail, look: GroupDetailOptions, width: int, height: int) -> Sequence[Line]:
@@ -51,7 +52,10 @@ def group_lines(detail: GroupDetail, look: GroupDetailOptions, width: int, heigh
     members = "" if detail.seen is None else f", {counted(len(detail.seen.members), 'member')}"
     counts = f"  {counted(len(detail.parts), 'partition')}{members}"
     title = heading((TextRun(safe(detail.name), Tone.TITLE), TextRun(counts, Tone.MUTED)), width)
-    messages = (*lag_advice(detail, look.keymap), *offset_warnings(detail.parts, look.kept_for))
+    messages = (
+        *lag_advice(detail, look.keymap),
+        *offset_warnings(detail.parts, look.kept_for, group_type=look.group_type),
+    )
     wrapped = [(_INDENT, *line) for message in messages for line in wrap_line(message, width - _INDENT_WIDTH)]
     available_height = max(1, height - 1 - len(wrapped))
     table = _partition_table(detail.parts, available_height)

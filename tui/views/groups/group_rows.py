@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final
 
 from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
 from ktui.tui.cells.group_cells import group_state, group_type_label, state_cell
 from ktui.tui.cells.lag_cells import (
@@ -21,6 +22,7 @@ from ktui.tui.cells.lag_cells import (
     trend_cell,
 )
 from ktui.tui.cells.values import text_cell
+from ktui.tui.text._subscriptions import subscription_terms
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups.notes import RetentionLookup, offset_warnings
@@ -44,6 +46,7 @@ MEMBER_COLUMNS: Final = (
     ColumnSpec("host", "HOST", 16, min_width=12),
     ColumnSpec("count", "PARTS", 5, Align.RIGHT, label="partitions"),
     ColumnSpec("assigned", "ASSIGNED", 24, grow=True, min_width=14),
+    ColumnSpec("subscribed", "SUBSCRIBED", 20, min_width=14),
     ColumnSpec("instance", "INSTANCE", 16, rank=2),
     ColumnSpec("id", "MEMBER", 46, min_width=16, rank=1, label="member id"),
 )
@@ -59,7 +62,7 @@ def summary_lines(
     *,
     is_stale: bool = False,
 ) -> tuple[Line, ...]:
-    """Return two lines with a group's state and lag, followed by warnings and the reason for any missing data."""
+    """Return two lines with a group's state and lag, followed by its topology, warnings and any missing data."""
     description = None if detail is None else detail.seen
     lag = None if detail is None or not detail.parts else detail.lag
     assignor = (
@@ -84,11 +87,21 @@ def summary_lines(
             TextRun("   status ", Tone.MUTED),
             TextRun("unknown: coordinator unavailable", Tone.WARN) if is_stale else status_cell(detail),
         ),
-        *offset_warnings(() if detail is None else detail.parts or (), kept_for),
+        *_topology_lines(None if description is None else description.topology),
+        *offset_warnings(() if detail is None else detail.parts or (), kept_for, group_type=group.type),
     ]
     if detail is not None and detail.reason:
         lines.append((TextRun(f"▲ {safe(detail.reason)}", Tone.WARN),))
     return tuple(lines)
+
+
+def _topology_lines(topology: Topology | None) -> Iterator[Line]:
+    """Yield a streams group's source topics and internal topics. The count shows if a line is cut off."""
+    if topology is None:
+        return
+    for noun, names in (("source topic", topology.sources), ("internal topic", topology.internal_topics)):
+        if names:
+            yield (TextRun(f"{counted(len(names), noun)}: ", Tone.MUTED), TextRun(safe(", ".join(names))))
 
 
 def title(name: str, group: GroupListing | None) -> Line:
@@ -189,10 +202,16 @@ def _member_row(member: Member) -> Row:
         TextRun(safe(member.host), Tone.MUTED),
         TextRun(count),
         TextRun(UNKNOWN if assigned is None else assigned_text(member), Tone.MUTED),
+        TextRun(_subscription_text(member), Tone.MUTED),
         TextRun(safe(member.instance_id or NONE), Tone.MUTED),
         text_cell(member.id, Tone.MUTED),
     )
     return Row(member.id, cells)
+
+
+def _subscription_text(member: Member) -> str:
+    """Format a member's subscription, such as `orders, payments` or `/orders-.*/`."""
+    return UNKNOWN if member.subscribed is None else safe(", ".join(subscription_terms(member))) or NONE
 
 
 def assigned_text(member: Member) -> str:

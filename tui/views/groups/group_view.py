@@ -52,6 +52,7 @@ class GroupView(TabbedView):
             ("COMMITTED", "the next offset to consume; - means no committed offset"),
             ("END", "the end offset: the next offset to be written"),
             ("CLIENT", "the member that the partition is assigned to"),
+            ("SUBSCRIBED", "a member's topics, or its /regular expression/"),
         ),
         (
             ("next-tab", "switch between partitions, members and configs"),

@@ -9,7 +9,7 @@ from typing import Final
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
 from ktui.adapters.common.formats import and_more
-from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType, LagStatus
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.lag_cells import STATUS_TONE
@@ -72,7 +72,10 @@ def retention_seconds(settings: TopicSettings) -> float | None:
 
 
 def offset_warnings(
-    parts: Sequence[GroupPartition], kept_for: RetentionLookup = lambda topic: None
+    parts: Sequence[GroupPartition],
+    kept_for: RetentionLookup = lambda topic: None,
+    *,
+    group_type: GroupType | None = None,
 ) -> Iterator[Line]:
     """Yield a line for each kind of offset problem, such as lost records or a blocking transaction."""
     lost = [part for part in parts if part.lost]
@@ -86,8 +89,9 @@ def offset_warnings(
         )
     beyond = [part for part in parts if part.status is LagStatus.BEYOND_END]
     if beyond:
+        effect = "Reset the group." if group_type is GroupType.SHARE else "auto.offset.reset applies."
         yield _warning_line(
-            f"Committed offset is past the end: {_format_partition_list(beyond)}. auto.offset.reset applies.",
+            f"Committed offset is past the end: {_format_partition_list(beyond)}. {effect}",
             Tone.BAD,
         )
     at_risk = [part for part in parts if part.lag and not part.lost and _is_at_risk(part, kept_for)]

@@ -123,7 +123,7 @@ class GroupListView(DetailedTableView):
         detail = self.state.groups.details.get(str(self.table.cursor_key))
         if detail is None:
             return ()
-        settings = self.state.settings
+        settings, group = self.state.settings, self.state.groups.by_name.get(detail.name)
         glyphs = self.state.glyphs
         keymap = settings.keymap if self.state.player is None else None
         options = GroupDetailOptions(
@@ -131,6 +131,7 @@ class GroupListView(DetailedTableView):
             retention_lookup(self.state.snapshot.topics, self.state.snapshot.sizes),
             keymap,
             glyphs,
+            None if group is None else group.type,
         )
         return group_lines(detail, options, self.size.width, self.detail_height)
 

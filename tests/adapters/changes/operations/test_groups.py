@@ -243,7 +243,8 @@ async def test_a_group_gets_offsets_before_it_starts(stage: Stage, monkeypatch: 
     stage.groups.errors[ApiKey.FIND_COORDINATOR] = [15]  # the topic of the offsets is only being made
     plan = await stage.plan(ResetOffsets("later", ResetTarget.OFFSET, 7, only=(("orders", (1,)),)))
     assert (
-        plan.warnings[0] == "Group later does not exist and will be created. Check that the name is correct."
+        plan.warnings[0]
+        == "Group later does not exist and will be created as a consumer group. Check that the name is correct."
     )
     assert plan.facts == ("orders 1   none → 7   new lag 3",)
     outcome = await stage.operator.apply(plan, typed="yes")
@@ -332,13 +333,6 @@ async def test_offsets_of_a_topic_that_no_member_reads(stage: Stage) -> None:
     stage.groups.members["billing"] = [MEMBER]
     assert (await stage.do(DeleteGroupOffsets("billing", ("others",)))).is_done
     assert "has no offsets for others" in await stage.refused(DeleteGroupOffsets("billing", ("others",)))
-
-
-async def test_a_share_group_is_left_alone(stage: Stage) -> None:
-    stage.groups.types["billing"] = "share"
-    assert "not supported for share groups" in await stage.refused(
-        ResetOffsets("billing", ResetTarget.EARLIEST)
-    )
 
 
 def test_topics_and_partitions_as_they_are_written() -> None:

@@ -246,6 +246,28 @@ def test_a_member_for_each_partition_and_all_too_slow() -> None:
     assert (round(found.evidence.written), round(found.evidence.read)) == (100, 10)
 
 
+def test_a_slow_share_group_needs_more_members_than_it_has_partitions() -> None:
+    found = only(group(slow(0, "a"), slow(1, "b"), is_share_group=True))
+    assert isinstance(found.evidence, ThroughputEvidence)
+    assert (found.cause, found.is_share_group) == (LagCause.TOO_FEW_MEMBERS, True)
+    assert found.evidence.needed in (20, 21)
+
+
+@pytest.mark.parametrize(("lag", "causes"), [(0, []), (40, [LagCause.RECORDS_LOST])])
+def test_a_share_group_loses_deleted_records_only_if_it_has_lag(lag: int, causes: list[LagCause]) -> None:
+    facts = group(part(committed=0, start=40, end=40, reported_lag=lag), is_share_group=True)
+    assert [found.cause for found in diagnose_lag(facts)] == causes
+
+
+def test_a_missing_source_topic_is_the_only_cause_and_needs_no_observation() -> None:
+    waiting = part(committed=5, end=50, unread=unread(5, 300), owner=None)
+    facts = group(waiting, members=(member("app"),), state="NotReady", knows_past=False)
+    assert only(facts).cause is LagCause.NO_MEMBERS
+    facts = replace(facts, missing_sources=("words",))
+    assert (only(facts).cause, only(facts).topic) == (LagCause.MISSING_SOURCE_TOPIC, "words")
+    assert not is_inconclusive(facts)
+
+
 def test_fewer_members_than_needed() -> None:
     found = only(group(*(slow(index, "a", 10, 4) for index in range(6))))
     assert found.cause is LagCause.TOO_FEW_MEMBERS

@@ -119,6 +119,7 @@ async def test_described_as_json(capsys: pytest.CaptureFixture[str]) -> None:
         "behind_s": 40.0, "trend_per_s": -2.0, "status": "OK", "member": "m-1",
     }  # fmt: skip
     assert described["members"][1] == {
+        "subscribed_topics": None, "subscribed_regex": None,
         "id": "m-2", "instance_id": "static-2", "client_id": "billing-2", "host": "10.0.0.8",
         "assigned": {"orders": [3, 5]},
     }  # fmt: skip

@@ -1,0 +1,109 @@
+"""Resetting a share group in the situations that a real coordinator cannot be put in on demand."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+import pytest
+
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import (
+    ConnectionLostError,
+    NotSupportedError,
+    RequestError,
+    UnknownOutcomeError,
+)
+from tests.adapters.changes.audit_lines import Make
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_groups import LittleGroups, with_groups
+
+FIRST, SECOND = ("orders", 0), ("orders", 1)
+TO_EARLIEST = ResetOffsets("billing", ResetTarget.EARLIEST)
+
+
+@pytest.fixture
+def groups(admin: FakeAdmin) -> LittleGroups:
+    """Return a share group that has acknowledged all ten records of one partition, and four of the other."""
+    made = with_groups(admin)
+    made.types["billing"] = "share"
+    made.offsets["billing"] = {FIRST: 0, SECOND: 4}
+    made.share_lags = {FIRST: 0, SECOND: 6}
+    return made
+
+
+async def moves_of(operator_of: Make, change: ResetOffsets) -> list[tuple[int | None, int]]:
+    planned = (await operator_of().plan(change)).change
+    assert isinstance(planned, ResetOffsets)
+    return [(move.before, move.after) for move in planned.moves]
+
+
+@pytest.mark.usefixtures("groups")
+async def test_a_partition_without_lag_is_at_its_end_whatever_its_start_offset(operator_of: Make) -> None:
+    assert await moves_of(operator_of, TO_EARLIEST) == [(10, 0), (4, 0)]
+    assert await moves_of(operator_of, ResetOffsets("billing", ResetTarget.SHIFT, -2)) == [(10, 8), (4, 2)]
+
+
+async def test_a_partition_at_the_target_is_reset_to_discard_later_acknowledgements(
+    groups: LittleGroups, operator_of: Make
+) -> None:
+    groups.share_lags[FIRST] = 3
+    assert await moves_of(operator_of, TO_EARLIEST) == [(0, 0), (4, 0)]
+    assert "acknowledged in orders 0." in (await operator_of().plan(TO_EARLIEST)).warnings[-1]
+
+
+@pytest.mark.parametrize("lag", [2, -1], ids=["acknowledged out of order", "unknown lag"])
+async def test_a_skip_is_refused_if_the_next_record_is_unknown(
+    groups: LittleGroups, operator_of: Make, lag: int
+) -> None:
+    groups.share_lags[SECOND] = lag
+    with pytest.raises(RequestError, match="next record is unknown"):
+        await operator_of().plan(ResetOffsets("billing", ResetTarget.SKIP, only=(("orders", (1,)),)))
+
+
+@pytest.mark.parametrize("is_replaced", [False, True], ids=["deleted", "now a consumer group"])
+async def test_nothing_is_sent_if_the_share_group_is_gone_after_the_plan(
+    groups: LittleGroups, operator_of: Make, *, is_replaced: bool
+) -> None:
+    operator = operator_of()
+    plan = await operator.plan(ResetOffsets("billing", ResetTarget.EARLIEST, only=(("orders", None),)))
+    del (groups.types if is_replaced else groups.offsets)["billing"]
+    with pytest.raises(RequestError) as caught:
+        await operator.apply(plan, typed="yes")
+    assert (caught.value.code, groups.admin.link.changes) == (ErrorCode.GROUP_ID_NOT_FOUND, [])
+
+
+async def test_a_member_that_joins_at_the_last_moment_fails_the_reset(
+    groups: LittleGroups, operator_of: Make
+) -> None:
+    groups.errors[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = [ErrorCode.NON_EMPTY_GROUP]
+    operator = operator_of()
+    with pytest.raises(RequestError, match="now has active members"):
+        await operator.apply(await operator.plan(TO_EARLIEST), typed="yes")
+
+
+async def test_after_a_lost_response_a_trailing_start_offset_is_no_evidence(
+    groups: LittleGroups, operator_of: Make
+) -> None:
+    groups.breaks[ApiKey.ALTER_SHARE_GROUP_OFFSETS] = ConnectionLostError("closed")
+    operator, change = operator_of(), ResetOffsets("billing", ResetTarget.EARLIEST, only=(("orders", (0,)),))
+    groups.takes_effect = False
+    with pytest.raises(UnknownOutcomeError):
+        await operator.apply(await operator.plan(change), typed="yes")
+    groups.takes_effect = True
+    assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
+
+
+async def test_a_share_group_on_kafka_4_0_gets_the_required_version(
+    groups: LittleGroups, operator_of: Make, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    offered = await groups.admin.link.versions()
+
+    async def versions() -> Mapping[int, VersionRange]:
+        return {api: found for api, found in offered.items() if api < ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS}
+
+    monkeypatch.setattr(groups.admin.link, "versions", versions)
+    with pytest.raises(NotSupportedError, match=r"Kafka 4\.1"):
+        await operator_of().plan(TO_EARLIEST)
