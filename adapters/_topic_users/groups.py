@@ -30,6 +30,8 @@ from ktui.adapters.groups.requests.list_groups import list_groups
 
 _MAX_DESCRIBED_GROUPS: Final = 50
 """The maximum number of groups described per coordinator and topic. Groups with members come first."""
+_MAX_GROUPS_READ_WHOLE: Final = 100
+"""The most groups of one coordinator that are read without first finding the consumers among them."""
 _HIDDEN_REASON: Final = "ACLs may hide some groups; needs Describe on Cluster"
 _UNREPORTED_REASON: Final = "the server does not support authorized operations, so ACLs may hide groups"
 
@@ -78,11 +80,13 @@ class GroupScan:
         self._client = client
         self._partitions = partitions
         self._max_groups = max_groups
+        self.saves_round_trips = False
+        """Whether to read more groups than necessary where that saves a round trip."""
         self.listings: dict[str, GroupListing] = {}
         self.reports: dict[str, GroupReport] = {}
         """The groups that consume any of the topics."""
         self.others: dict[str, GroupReport] = {}
-        """The other groups that `describe` has read."""
+        """The other groups that were read."""
         self.topologies: dict[str, Topology] = {}
         self.errors: dict[int, AdapterError] = {}
         """The coordinators that have failed or have not responded yet."""
@@ -98,9 +102,8 @@ class GroupScan:
 
     async def describe(self, names: Iterable[str]) -> None:
         """Read those of the listed groups that may have members and are not known yet. Raises AdapterError."""
-        groups = (
-            self.listings[name] for name in names if name not in self.reports and name not in self.topologies
-        )
+        known = {*self.reports, *self.others, *self.topologies}
+        groups = (self.listings[name] for name in names if name not in known)
         for reports in await gather_all(
             self._client.on_broker(
                 ApiKey.DESCRIBE_GROUPS, group.coordinator, partial(read_groups, groups=[group])
@@ -147,6 +150,11 @@ class GroupScan:
         if self._max_groups is not None and len(groups) > self._max_groups:
             self._note(f"broker {broker} has too many groups for a quick check; use ktui group list --lag")
             return
+        if self.saves_round_trips and len(groups) <= _MAX_GROUPS_READ_WHOLE:
+            await gather_all(
+                self._read_whole(link, [one for one in groups if one.type is kind]) for kind in GroupType
+            )
+            return
         found: list[GroupListing] = []
         for batch in batches(groups, GROUPS_PER_REQUEST):
             names, reason = await _find_consumers(link, batch, self._partitions)
@@ -164,6 +172,14 @@ class GroupScan:
                 f"broker {broker} coordinates {len(found):,} groups that consume {', '.join(self._partitions)}, "
                 f"and ktui checks only {limit}"
             )
+
+    async def _read_whole(self, link: Link, groups: Sequence[GroupListing]) -> None:
+        """Read all offsets and members of the groups, and sort out the consumers."""
+        for name, report in (await read_groups(link, groups)).items():
+            is_consumer = not self._partitions.keys().isdisjoint(topics_of(report))
+            (self.reports if is_consumer else self.others)[name] = report
+            if report.offsets is None or (is_consumer and report.seen is None):
+                self._note(report.reason)
 
     def _note(self, omission: str | None) -> None:
         self.omission = self.omission or omission

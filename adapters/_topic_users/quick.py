@@ -26,6 +26,8 @@ async def find_topic_users(
     snapshot: ClusterSnapshot,
     topics: Iterable[Topic],
     all_names: Collection[str] | None = None,
+    *,
+    is_distant: bool = False,
 ) -> dict[str, TopicUsers]:
     """Return the users of each topic. It never fails.
 
@@ -36,6 +38,7 @@ async def find_topic_users(
         return {}
     client = KafkaClient(pool, timeout_s=target.timeout_s)
     search = UserSearch(UserSources(client, target, all_names, is_quick=True), counts)
+    search.groups.saves_round_trips = is_distant
     brokers = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
     if all_names is None and len(brokers) > _MAX_COMMAND_BROKERS:
         brokers, search.groups.omission = [], _TOO_MANY_BROKERS

@@ -44,7 +44,7 @@ async def adjust_starts_for_gaps(run: TailContext, pool: BrokerPool) -> None:
     # A partition that was positioned late counts back from an earlier end than its current one.
     windows = {cursor: range(cursor.start or 0, (cursor.start or 0) + start.count) for cursor in cursors}
     probed = cursors[:_PROBED_PARTITIONS]
-    if all(await asyncio.gather(*(_looks_dense(reader, one.partition, windows[one]) for one in probed))):
+    if all(await asyncio.gather(*(_looks_dense(reader, one, windows[one]) for one in probed))):
         return
     for group in _split_into_groups(cursors):
         found = await asyncio.gather(*(_count_back(reader, cursor, windows[cursor]) for cursor in group))
@@ -55,16 +55,18 @@ async def adjust_starts_for_gaps(run: TailContext, pool: BrokerPool) -> None:
                 cursor.start = cursor.position = min(offset, cursor.position)
 
 
-async def _looks_dense(reader: PartitionReader, partition: int, window: range) -> bool:
+async def _looks_dense(reader: PartitionReader, cursor: PartitionCursor, window: range) -> bool:
     """Return whether each offset has a record, judging by one fetch and, if that is too small, by the last offset."""
-    stream = RecordStream(reader, partition, window, fetch_bytes=_FETCH_BYTES)
+    stream = RecordStream(reader, cursor.partition, window, fetch_bytes=_FETCH_BYTES)
     try:
         records = await stream.read()
         if stream.is_done:
+            if cursor.stop is not None and len(records) == len(window):
+                cursor._probed = stream._fetched
             return len(records) == len(window)
         if len(records) < stream.position - window.start:
             return False
-        return bool(await NearbyRecords(reader, partition).last(window[-1:], 1))
+        return bool(await NearbyRecords(reader, cursor.partition).last(window[-1:], 1))
     except AdapterError:
         return False
 

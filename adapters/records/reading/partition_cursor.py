@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from ktui.adapters.client.reader import RecordSet
 from ktui.adapters.client.requests.fetch_wire import NOTHING
 from ktui.adapters.records._account import name_partitions
 from ktui.adapters.records.tail_snapshot import PartitionPosition
@@ -95,6 +96,8 @@ class PartitionCursor:
     """Whether the log has lost its end since reading began."""
     seen: int = 0
     """The number of records scanned since `start`."""
+    _probed: RecordSet | None = None
+    """The records that a probe for gaps has just fetched from the start, so that the reader need not fetch them."""
 
     def node(self, now: float) -> int:
         """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""

@@ -95,7 +95,7 @@ class BrokerReader:
                 generation, cursors = self._context.generation, self._claim_partitions()
                 if not cursors and scan_task is None:
                     return
-                response = await self._fetch(cursors) if cursors else None
+                response = (self._take_probed(cursors) or await self._fetch(cursors)) if cursors else None
                 self._context.wake_delivery()
                 if scan_task is not None:
                     await scan_task
@@ -160,6 +160,16 @@ class BrokerReader:
             if cursor.holder is self and not self._can_fetch(cursor, now):
                 cursor.holder = None
                 self._context.wake.set()
+
+    def _take_probed(self, cursors: Sequence[PartitionCursor]) -> FetchResponse | None:
+        """Return the response of the probe for gaps, if it makes this fetch unnecessary."""
+        probed = cursors[0]._probed
+        for cursor in cursors:
+            cursor._probed = None
+        if probed is None or len(cursors) > 1 or probed.offset != cursors[0].position:
+            return None
+        self._context.count_bytes(len(probed.data))
+        return FetchResponse(probed.data, throttle_ms=0, error=0, parts=(probed.header,))
 
     async def _fetch(self, cursors: Sequence[PartitionCursor]) -> FetchResponse | None:
         """Send a fetch once the bandwidth limit allows it, and return the response.

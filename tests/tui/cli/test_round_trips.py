@@ -77,53 +77,44 @@ def test_topic_list_takes_five_round_trips(
 
 
 @pytest.mark.parametrize(
-    ("name", "users", "round_trips", "other_requests"),
-    [
-        (
-            "audit",
-            [],
-            6,
-            {"ApiVersions": 4, "DescribeCluster": 3, "DescribeQuorum": 2, "ListOffsets": 2, "OffsetFetch": 1},
-        ),
-        (
-            "orders",
-            [GROUP],
-            7,
-            {
-                "ApiVersions": 5,
-                "DescribeCluster": 4,
-                "DescribeQuorum": 3,
-                "ListOffsets": 6,
-                "OffsetFetch": 2,
-                "DescribeGroups": 1,
-            },
-        ),
-    ],
-    ids=["unused", "consumed"],
+    ("name", "users", "leaders"), [("audit", [], 1), ("orders", [GROUP], 3)], ids=["unused", "consumed"]
 )
-def test_topic_describe_finds_the_users_during_the_health_checks(
+def test_topic_describe_takes_six_round_trips_with_the_search_for_users(
     cluster: SimulatedCluster,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],
     name: str,
     users: list[str],
-    round_trips: int,
-    other_requests: dict[str, int],
+    leaders: int,
 ) -> None:
     result = cluster.run(describe_topics(cluster.target, [name], as_json=True), monkeypatch)
     (topic,) = json.loads(capfd.readouterr().out)["topics"]
     assert [partition["latest"] for partition in topic["partitions"]] == [RECORDS] * len(TOPICS[name])
     assert ([user["name"] for user in topic["users"]], topic["users_not_checked"]) == (users, [])
-    assert (result, cluster.connections) == ((0, round_trips), 3)
+    assert (result, cluster.connections) == ((0, 6), 3)
     assert cluster.counts() == {
+        "ApiVersions": 4,
+        "DescribeCluster": 3,
         "DescribeConfigs": 5,
+        "DescribeGroups": 1,
         "DescribeLogDirs": 3,
+        "DescribeQuorum": 2,
         "DescribeTopicPartitions": 2,
         "ListGroups": 3,
+        "ListOffsets": 2 * leaders,
         "ListPartitionReassignments": 1,
         "Metadata": 4,
-        **other_requests,
+        "OffsetFetch": 1,
     }
+
+
+def test_topic_describe_takes_one_more_round_trip_on_a_coordinator_with_many_groups(
+    cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr("ktui.adapters._topic_users.groups._MAX_GROUPS_READ_WHOLE", 0)
+    result = cluster.run(describe_topics(cluster.target, ["orders"], as_json=True), monkeypatch)
+    (topic,) = json.loads(capfd.readouterr().out)["topics"]
+    assert ([user["name"] for user in topic["users"]], result) == ([GROUP], (0, 7))
 
 
 @pytest.mark.usefixtures("one_input_line")
@@ -143,14 +134,14 @@ def test_produce_takes_eight_round_trips(
     }
 
 
-def test_the_last_five_records_take_six_round_trips(
+def test_the_last_five_records_take_five_round_trips(
     cluster: SimulatedCluster, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     spec = TailSpec("audit", LastRecords(5), follows=False)
     result = cluster.run(tail_topic(cluster.target, spec, as_json=True, key_form=TextForm.TEXT), monkeypatch)
     assert [json.loads(line)["offset"] for line in capfd.readouterr().out.splitlines()] == [5, 6, 7, 8, 9]
-    assert (result, cluster.connections) == ((0, 6), 1)
-    assert cluster.counts() == {"ApiVersions": 1, "Fetch": 2, "ListOffsets": 3, "Metadata": 2}
+    assert (result, cluster.connections) == ((0, 5), 1)
+    assert cluster.counts() == {"ApiVersions": 1, "Fetch": 1, "ListOffsets": 3, "Metadata": 2}
 
 
 def test_the_console_gets_its_topics_one_round_trip_after_the_first_connection_is_verified(

@@ -198,7 +198,7 @@ async def _read_with_details(
     """
     with _in_background(_read_snapshot(cluster)) as reading:
         if (first := await cluster._preliminary_snapshot(reading)) is not None:
-            with _in_background(_read_details(cluster, target, first, names)) as details:
+            with _in_background(_read_details(cluster, target, first, names, is_distant=True)) as details:
                 if _routing(await reading, names) == _routing(first, names):
                     return reading.result(), await details
         snapshot = await reading
@@ -216,7 +216,12 @@ def _routing(snapshot: ClusterSnapshot, names: Iterable[str]) -> object:
 
 
 async def _read_details(
-    cluster: OpenCluster, target: ConnectionConfig, snapshot: ClusterSnapshot, names: Iterable[str]
+    cluster: OpenCluster,
+    target: ConnectionConfig,
+    snapshot: ClusterSnapshot,
+    names: Iterable[str],
+    *,
+    is_distant: bool = False,
 ) -> _Details:
     # Imported lazily, because `topic list` does not need the modules that read groups.
     from ktui.adapters._topic_users.quick import find_topic_users
@@ -224,7 +229,7 @@ async def _read_details(
     topics = _existing(snapshot, names)
     return await gather_pair(
         fetch_details_of_topics(cluster.pool, topics, timeout_s=target.timeout_s),
-        find_topic_users(cluster.pool, target, snapshot, topics),
+        find_topic_users(cluster.pool, target, snapshot, topics, is_distant=is_distant),
     )
 
 

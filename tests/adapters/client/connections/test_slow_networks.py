@@ -11,15 +11,18 @@ import pytest
 
 from ktui.adapters.authentication.security import PLAINTEXT, Security
 from ktui.adapters.client.connections import timeouts
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.topic_settings import encode_request
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.common.errors import ConnectError, ConnectionLostError
+from ktui.adapters.common.errors import AdapterError, ConnectError, ConnectionLostError
 from tests.adapters.client.connections.stub import DESCRIBE_QUORUM, METADATA, Asked, Stub, running
 from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE, HANDSHAKE, offers, verdict
 from tests.adapters.client.connections.test_pool import answering, ask, asked_for
 from tests.adapters.client.connections.test_refused_logins import login
+from tests.adapters.client.requests.metadata.answers import answer
 from tests.support.network.slow_link import SlowLink
 from tests.support.patience import PATIENCE_S
 
@@ -184,6 +187,34 @@ async def test_pipelined_reads_get_their_own_responses_when_one_is_cancelled() -
         first.cancel()
         assert await asyncio.gather(*others) == [bytes([n]) for n in range(1, 8)]
         assert (link.round_trips(), link.counts()["Metadata"]) == (3, 8)
+
+
+async def test_the_reads_of_several_lanes_share_a_round_trip_to_a_distant_broker() -> None:
+    link = SlowLink(rtt_s=0.3)
+    async with behind(link, answering()) as pool:
+        pool.shares_connections = True
+        await read(pool, timeout_s=PATIENCE_S)
+        lanes = (Lane.FORWARD, Lane.BULK, Lane.GROUPS, Lane.WHOLE, Lane.READ)
+        assert await asyncio.gather(*(read(pool, lane, PATIENCE_S) for lane in lanes)) == [b"yes"] * 5
+        assert (link.round_trips(), link.counts()) == (4, {"TCP": 1, "ApiVersions": 1, "Metadata": 6})
+
+
+async def test_a_distant_zookeeper_broker_gets_one_blocking_request_and_still_serves_reads() -> None:
+    stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
+    stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.DESCRIBE_CONFIGS: (1, 4)}
+    async with behind(SlowLink(rtt_s=0.1), stub) as pool:
+        pool.shares_connections = True
+        await read(pool, timeout_s=PATIENCE_S)
+        body = encode_request(1, ["orders"], [])
+        blocking = (
+            pool.link(1, lane, timeout_s=1).request(ApiKey.DESCRIBE_CONFIGS, 1, body, is_flexible=False)
+            for lane in (Lane.BULK, Lane.WHOLE, Lane.BULK)
+        )
+        *failures, response = await asyncio.gather(
+            *blocking, read(pool, timeout_s=PATIENCE_S), return_exceptions=True
+        )
+    assert all(isinstance(failure, AdapterError) for failure in failures)
+    assert (response, stub.keys().count(ApiKey.DESCRIBE_CONFIGS)) == (stub.answers[METADATA], 1)
 
 
 async def test_changes_are_never_pipelined() -> None:

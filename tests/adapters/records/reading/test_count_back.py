@@ -60,11 +60,11 @@ def test_transactions_before_a_plain_record_are_counted(
     assert ([one.offset for one in view.window], view.is_complete) == (list(range(first, 44, 2)), True)
 
 
-def test_a_dense_log_is_probed_with_one_fetch(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_dense_log_is_probed_and_read_with_one_fetch(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = LogCluster()
     cluster.create("t")[0].append([RECORD] * 30)
     view = read(cluster, last(10), monkeypatch)
-    assert (len(view.window), view.is_complete, len(cluster.fetches)) == (10, True, 2)
+    assert (len(view.window), view.is_complete, len(cluster.fetches)) == (10, True, 1)
 
 
 def test_a_shortfall_in_a_partition_that_was_not_probed_is_a_gap(monkeypatch: pytest.MonkeyPatch) -> None:
