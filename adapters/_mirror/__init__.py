@@ -1,5 +1,8 @@
-"""Reads the state that MirrorMaker 2 keeps in its internal topics. It never contacts the other cluster.
+"""Reads the state that MirrorMaker 2 keeps in its internal topics. Only the default topic names are recognized.
 
-`names.py` recognizes and finds those topics, `records.py` decodes their records, and `logs.py` reads the latest
-record of each key. Only the default topic names are recognized.
+`names.py` recognizes and finds those topics, and `records.py` decodes their records. `logs.py` samples a topic, and
+`followers.py` reads all of it.
+
+`check.py` checks the flows between two clusters: `evidence.py` reads their internal topics, `pairing.py` decides which
+flows connect them, `topics.py` and `progress.py` find the lag and losses, and `readiness.py` forecasts a failover.
 """

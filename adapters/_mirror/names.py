@@ -34,6 +34,7 @@ _AFFIXES: Final = {
     MirrorLog.CHECKPOINTS: ("", ".checkpoints.internal"),
     MirrorLog.HEARTBEATS: ("", ".heartbeats"),
 }
+HEARTBEATS_TOPIC: Final = "heartbeats"
 _OFFSET_TOPICS_PREFIX: Final = "mm2-offset"
 _WORKER_GROUP: Final = re.compile(r"(.+)-mm2")
 
@@ -65,6 +66,11 @@ def parse_mirror_topic(name: str) -> MirrorTopic | None:
             ):
                 return MirrorTopic(log, alias)
     return None
+
+
+def is_mirror_topic(name: str) -> bool:
+    """Return whether MirrorMaker writes this topic for its own use."""
+    return name == HEARTBEATS_TOPIC or parse_mirror_topic(name) is not None
 
 
 def worker_group_alias(group: str) -> str | None:

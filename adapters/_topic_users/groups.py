@@ -12,8 +12,6 @@ from ktui.adapters._topic_users.sources import TIMED_OUT
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, FailureKind, NoResponseError
 from ktui.adapters.groups._topology import Topology
@@ -32,8 +30,6 @@ _MAX_DESCRIBED_GROUPS: Final = 50
 """The maximum number of groups described per coordinator and topic. Groups with members come first."""
 _MAX_GROUPS_READ_WHOLE: Final = 100
 """The most groups of one coordinator that are read without first finding the consumers among them."""
-_HIDDEN_REASON: Final = "ACLs may hide some groups; needs Describe on Cluster"
-_UNREPORTED_REASON: Final = "the server does not support authorized operations, so ACLs may hide groups"
 
 
 class GroupUse(NamedTuple):
@@ -56,18 +52,6 @@ def topics_of(report: GroupReport) -> dict[str, GroupUse]:
     return {
         topic: GroupUse(topic in assigned, committed.get(topic, {})) for topic in assigned.union(committed)
     }
-
-
-async def why_groups_may_be_hidden(client: KafkaClient) -> tuple[str, FailureKind | None] | None:
-    """Return a reason and its kind unless the principal may list every group. Brokers omit the others silently."""
-    try:
-        describe = partial(describe_cluster, include_operations=True)
-        cluster = await client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)
-    except AdapterError as error:
-        return f"cannot check whether ACLs hide groups: {error}", error.kind
-    if cluster.operations is None:
-        return _UNREPORTED_REASON, FailureKind.UNSUPPORTED
-    return None if AclOperation.DESCRIBE in cluster.operations else (_HIDDEN_REASON, FailureKind.DENIED)
 
 
 class GroupScan:

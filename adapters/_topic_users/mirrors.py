@@ -9,7 +9,13 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from ktui.adapters._mirror.names import MirrorLog, MirrorTopic, parse_mirror_topic, remote_topic
+from ktui.adapters._mirror.names import (
+    MirrorLog,
+    MirrorTopic,
+    is_mirror_topic,
+    parse_mirror_topic,
+    remote_topic,
+)
 from ktui.adapters._mirror.records import OffsetSync, decode_checkpoint, decode_position, decode_sync
 from ktui.adapters._topic_users.model import Check, Gap, MirrorProgress, Role, TopicUser, UserKind
 from ktui.adapters._topic_users.names import BY_NAME
@@ -98,7 +104,7 @@ class MirrorScan:
             owner = TopicUser(UserKind.MIRROR_MAKER, Role.OWNER, internal.alias, "the topic's records")
             self._users[name].append(replace(owner, holds=internal.log.value))
         for topic, user in self._find_users(internal, log):
-            if parse_mirror_topic(topic) is None and topic != "heartbeats":
+            if not is_mirror_topic(topic):
                 self._users[topic].append(user)
 
     def _find_users(self, internal: MirrorTopic, log: CompactedLog[Any]) -> Iterator[tuple[str, TopicUser]]:

@@ -17,7 +17,7 @@ from ktui.adapters._mirror.names import (
     parse_mirror_topic,
     worker_group_alias,
 )
-from ktui.adapters._topic_users.groups import GroupScan, why_groups_may_be_hidden
+from ktui.adapters._topic_users.groups import GroupScan
 from ktui.adapters._topic_users.mirrors import MirrorScan
 from ktui.adapters._topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
 from ktui.adapters._topic_users.names import guess_owner
@@ -26,6 +26,7 @@ from ktui.adapters._topic_users.streams import application_of, group_users
 from ktui.adapters.client.connections.timeouts import network_timeout
 from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS, REMOTE_METADATA_TOPIC
 from ktui.adapters.common.errors import AdapterError, FailureKind, NotSupportedError
+from ktui.adapters.groups._visibility import why_groups_may_be_hidden
 from ktui.adapters.groups.requests.connect_groups import PROTOCOL as CONNECT_PROTOCOL
 
 if TYPE_CHECKING:

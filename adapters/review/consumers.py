@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters._topic_users.groups import topics_of, why_groups_may_be_hidden
+from ktui.adapters._topic_users.groups import topics_of
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -17,6 +17,7 @@ from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError, FailureKind
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps, run_steps, step_chunks
+from ktui.adapters.groups._visibility import why_groups_may_be_hidden
 from ktui.adapters.groups.history.recent import covers_recent_commits, read_recent_log, recent_commit_age
 from ktui.adapters.groups.jobs import JobKind
 from ktui.adapters.groups.listing import GroupLister

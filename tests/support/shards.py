@@ -58,6 +58,7 @@ SHARDS: Final = {
     "review": integration(
         "config_risks data_loss time_lookup topic_review topic_traffic topic_users undo_advice"
     ),
+    "mirror": integration("mirror* topic_diff"),
     "versions": integration("versions"),
     "compatible": integration("kfake"),
     "soak": integration("busy_cluster record_long"),

@@ -62,6 +62,15 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui topic review -p prod",
         "ktui topic review 'staging.*' --idle 7d --json -p prod",
     ),
+    "topic diff": (
+        "ktui topic diff --source staging --target prod",
+        "ktui topic diff 'orders*' --source staging --target prod --json",
+    ),
+    "mirror status": (
+        "ktui mirror status --source prod --target standby",
+        "# What the standby cluster alone knows",
+        "ktui mirror status --target standby --json",
+    ),
     "topic backup": ("ktui topic backup orders orders.jsonl.gz -p prod",),
     "topic restore": (
         "# Verify the file and show the plan",

@@ -50,6 +50,7 @@ _SECTIONS: Final = {
         "status": ("cluster.status", "Check cluster health (exits 1 if unhealthy)"),
         "events": ("cluster.events", "Stream broker, leader and ISR changes"),
         "watch": ("watch.command", "Export Prometheus metrics and send alerts"),
+        "mirror": ("_mirror.commands", "Check MirrorMaker's lag and failover readiness"),
         "record": ("recordings.record", "Record cluster state to a file"),
         "replay": ("recordings.replay", "Replay a recording or a KRaft metadata log"),
         "serve": ("serve", "Serve a read-only console in the browser"),
@@ -90,7 +91,9 @@ Usage: ktui [OPTIONS]            Open the interactive console
        ktui COMMAND [OPTIONS]    Run one command
 """
 _COMMON_OPTIONS: Final = ("--bootstrap-server", "--command-config", "--profile", "--via", "--read-only")
-_ONE_SHOT: Final = frozenset({"status", "topic", "group", "config", "partition", "acl", "user", "quota"})
+_ONE_SHOT: Final = frozenset(
+    {"status", "topic", "group", "config", "partition", "acl", "user", "quota", "mirror"}
+)
 """The commands that neither draw a screen nor serve requests, so that a pause for garbage collection does no harm."""
 
 

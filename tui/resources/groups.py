@@ -73,7 +73,7 @@ def _read_access() -> tuple[DataAccess, ...]:
     )
 
     return (
-        DataAccess("consumer groups", (DESCRIBE_GROUP,), "groups", ("group list",),
+        DataAccess("consumer groups", (DESCRIBE_GROUP,), "groups", ("group list", "mirror status"),
              without="the group is missing from the list", instead=DESCRIBE_CLUSTER),
         DataAccess("a group's members and lag", (DESCRIBE_GROUP, DESCRIBE_TOPIC), "lag", ("group describe",),
              without=f"{SCREEN_NAMES_PERMISSION}. Without Read on Topic, time lag is `?` until ktui has observed the "

@@ -92,7 +92,11 @@ def _read_access() -> tuple[DataAccess, ...]:
     """Return the permissions required to read records."""
     from ktui.tui.actions.required_permissions import READ_TOPIC, SCREEN_NAMES_PERMISSION, DataAccess
 
-    return (DataAccess("records", (READ_TOPIC,), "records", ("tail",), without=SCREEN_NAMES_PERMISSION),)
+    return (
+        DataAccess(
+            "records", (READ_TOPIC,), "records", ("tail", "mirror status"), without=SCREEN_NAMES_PERMISSION
+        ),
+    )
 
 
 _OPEN: Final = CommandLocation("tail", "Open a topic")

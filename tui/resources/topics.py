@@ -125,7 +125,7 @@ def _read_access() -> tuple[DataAccess, ...]:
               "broker safe-to-stop"),
              without="the topic is not listed. With Describe on Cluster, hidden topics are counted"),
         DataAccess("topic configs", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
-             ("config get", "topic describe", "broker safe-to-stop"),
+             ("config get", "topic describe", "topic diff", "mirror status", "broker safe-to-stop"),
              without="shown as `?` or `denied`, and partitions are not checked against min ISR"),
         DataAccess("disk usage, failed log directories", (DESCRIBE_CLUSTER,), "sizes", ("topic list",),
              without="the column shows `denied`"),
@@ -162,6 +162,11 @@ RESOURCE_TYPE: Final = ResourceType(
                keywords="topic review, unused topics, idle topics, empty topics, stale topics, abandoned topics, "
                "free disk space, disk full, clean up, retention not working, not shrinking, compaction not working, "
                "future timestamp, skewed topics"),
+        Screen("mirror", "_mirror.view.MirrorView", "", "check MirrorMaker's lag and failover readiness",
+               ("topics", "topic-settings", "groups", "records"), argument=Argument("[PROFILE]"), in_replay=False,
+               under="topics",
+               keywords="mirrormaker, mirror maker, mm2, disaster recovery, standby cluster, failover, "
+               "cross-cluster replication"),
         Screen("chart", "chart.view.ChartView", "c", "chart throughput for the selected rows", ("topics",),
                argument=TOPICS, leads=_chart_location, pins=_charted_topics,
                keywords="graph, plot, throughput, traffic, metrics, bytes, bytes in, bytes per second, "

@@ -68,7 +68,17 @@ async def fetch_parsed_configs(
     return {**parsed, **refusals}
 
 
-async def _request(link: Link, names: Sequence[str], keys: Sequence[str]) -> tuple[int, bytes]:
+async def _fetch_all_configs(
+    link: Link, names: Sequence[str]
+) -> Mapping[str, Mapping[str, ConfigValue] | RequestError]:
+    """Return each topic's error, or all its effective configs. Topics with equal configs share one mapping."""
+    version, response = await _request(link, names, None)
+    with decoding("DescribeConfigs"):
+        configs, refusals = _SettingsDecoder(version, response, _values).run()
+    return {**configs, **refusals}
+
+
+async def _request(link: Link, names: Sequence[str], keys: Sequence[str] | None) -> tuple[int, bytes]:
     """Send DescribeConfigs, and return the negotiated version and the response."""
     offered = (await link.versions()).get(API_KEY)
     version = 0 if offered is None else min(HIGHEST, offered.highest)
@@ -81,12 +91,12 @@ async def _request(link: Link, names: Sequence[str], keys: Sequence[str]) -> tup
     return version, response
 
 
-def encode_request(version: int, names: Sequence[str], keys: Sequence[str]) -> bytes:
-    """Encode the body of a DescribeConfigs request for topics, without synonyms or documentation."""
+def encode_request(version: int, names: Sequence[str], keys: Sequence[str] | None) -> bytes:
+    """Encode a DescribeConfigs request for these configs of topics, or for all, without synonyms or documentation."""
     is_flexible = version >= _FLEXIBLE_FROM
     end = b"\0" if is_flexible else b""
-    wanted = _encode_array_length(len(keys), is_flexible=is_flexible)
-    wanted += b"".join(_encode_string(key, is_flexible=is_flexible) for key in keys) + end
+    wanted = _encode_array_length(-1 if keys is None else len(keys), is_flexible=is_flexible)
+    wanted += b"".join(_encode_string(key, is_flexible=is_flexible) for key in keys or ()) + end
     parts = [_encode_array_length(len(names), is_flexible=is_flexible)]
     for name in names:
         parts += (bytes((_TOPIC,)), _encode_string(name, is_flexible=is_flexible), wanted)
@@ -109,10 +119,15 @@ def _texts(entries: Sequence[_Entry]) -> dict[str, str]:
 
 
 def _overrides(entries: Sequence[_Entry]) -> Mapping[str, ConfigValue]:
+    return _values([entry for entry in entries if decode_config_source(entry[2]) is ConfigSource.TOPIC])
+
+
+def _values(entries: Sequence[_Entry]) -> Mapping[str, ConfigValue]:
     return {
-        name: ConfigValue(name, text, ConfigSource.TOPIC, is_sensitive=text is None, is_read_only=False)
+        name: ConfigValue(
+            name, text, decode_config_source(source), is_sensitive=text is None, is_read_only=False
+        )
         for name, text, source in entries
-        if decode_config_source(source) is ConfigSource.TOPIC
     }
 
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.client.batches.record_batch import RecordBatch
+from ktui.adapters.client.batches.compiled_reader import RawRecord, is_intact, iter_record_chunks
+from ktui.adapters.client.batches.record_batch import LEGACY, RecordBatch
 from ktui.adapters.client.reader import PartitionReader, RecordSet
 from ktui.adapters.common.errors import NoResponseError, ProtocolError
 from ktui.adapters.records.filters.filter import MATCH_ALL, Filter
@@ -118,6 +119,19 @@ class RecordStream:
             if records or self.is_done:
                 return records
         return []
+
+    async def _drain(self, receive: Callable[[Sequence[RawRecord]], None]) -> None:
+        """Pass the records of one fetch to `receive`, without building `Record` objects. Raises AdapterError."""
+        fetched = self._fetched = await self._fetch()
+        start, stop = self.position, self.stop
+        for batch in fetched.visible:
+            if not is_intact(fetched.data, batch):
+                self.damage[batch.base_offset] = f"the batch at offset {batch.base_offset} is corrupt"
+                continue
+            is_whole = start <= batch.base_offset and batch.last_offset < stop and batch.records != LEGACY
+            for chunk in iter_record_chunks(fetched.data, batch):
+                receive(chunk if is_whole else [raw for raw in chunk if start <= raw.offset < stop])
+        self._advance(fetched.next_offset)
 
     async def _fetch(self) -> RecordSet:
         """Fetch batches at the current position. Raises NoResponseError if the broker returns none before the end."""

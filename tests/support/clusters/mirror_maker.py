@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+import json
+import subprocess
+import sys
 from collections.abc import Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Final
+from urllib.request import Request, urlopen
 
 import pytest
 from confluent_kafka import Consumer, KafkaException, TopicPartition
@@ -17,6 +23,7 @@ from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.kafka_java import java
+from tests.support.programs.watch_process import free_port
 
 MIRROR_CONFIG: Final = {
     "clusters": "a,b",
@@ -69,6 +76,81 @@ def mirror_maker(
     config.write_text(properties_text({**MIRROR_CONFIG, **flow, **(overrides or {})}))
     with java(directory, "org.apache.kafka.connect.mirror.MirrorMaker", str(config)):
         yield
+
+
+@contextmanager
+def mirror_maker_on_connect(source: Real, target: Real, directory: Path, topics: str) -> Iterator[None]:
+    """Run MirrorMaker's connectors on a Connect worker of the target, with the offset syncs on the target too."""
+    url = f"http://127.0.0.1:{free_port()}"
+    worker = {
+        "bootstrap.servers": target.cluster.bootstrap_servers,
+        "group.id": "workers",
+        "listeners": url,
+        "offset.flush.interval.ms": "1000",
+        **{
+            f"{part}.converter": "org.apache.kafka.connect.converters.ByteArrayConverter"
+            for part in ("key", "value")
+        },
+        **{f"{name}.storage.topic": f"workers-{name}s" for name in ("offset", "status", "config")},
+        **{
+            key: value
+            for key, value in MIRROR_CONFIG.items()
+            if ".storage." in key or key == "plugin.discovery"
+        },
+    }
+    flow = {
+        **MIRROR_CONFIG,
+        "topics": topics,
+        "offset-syncs.topic.location": "target",
+        "source.cluster.alias": "a",
+        "target.cluster.alias": "b",
+        "source.cluster.bootstrap.servers": source.cluster.bootstrap_servers,
+        "target.cluster.bootstrap.servers": target.cluster.bootstrap_servers,
+    }
+    (config := directory / "worker.properties").write_text(properties_text(worker))
+    with java(directory, "org.apache.kafka.connect.cli.ConnectDistributed", str(config)):
+        for kind in ("Source", "Checkpoint"):
+            connector = {**flow, "connector.class": f"org.apache.kafka.connect.mirror.Mirror{kind}Connector"}
+            put = partial(_try_put, f"{url}/connectors/{kind}/config", connector)
+            wait_until(put, SERVER_PATIENCE_S, f"the worker accepts the {kind} connector")
+        yield
+
+
+def _try_put(url: str, document: Mapping[str, str]) -> bool:
+    request = Request(url, json.dumps(document).encode(), {"Content-Type": "application/json"}, method="PUT")
+    with suppress(OSError), urlopen(request, timeout=SERVER_PATIENCE_S):
+        return True
+    return False
+
+
+@dataclass
+class TwoProfiles:
+    """`ktui` with the profiles `prod` and `standby`, whose names differ from MirrorMaker's aliases."""
+
+    source: Real
+    target: Real
+
+    def __post_init__(self) -> None:
+        servers = {
+            "prod": self.source.cluster.bootstrap_servers,
+            "standby": self.target.cluster.bootstrap_servers,
+        }
+        (config := self.target.state / "ktui" / "config.toml").parent.mkdir(exist_ok=True)
+        config.write_text(
+            "".join(f'[profiles.{name}]\nbootstrap_servers = "{at}"\n' for name, at in servers.items())
+        )
+
+    @property
+    def env(self) -> dict[str, str]:
+        return {**self.target.env, "XDG_CONFIG_HOME": str(self.target.state)}
+
+    def ktui(
+        self, command: str, source: str = "prod", target: str = "standby"
+    ) -> subprocess.CompletedProcess[str]:
+        words = [sys.executable, "-m", "ktui", *command.split(), "--source", source, "--target", target]
+        return subprocess.run(
+            words, env=self.env, capture_output=True, text=True, timeout=2 * SERVER_PATIENCE_S, check=False
+        )
 
 
 def consumer_of(real: Real, group: str) -> closing[Consumer]:

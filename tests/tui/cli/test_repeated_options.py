@@ -16,7 +16,7 @@ NOT_STRICT: Final = {
     "schema list", "schema show", "group describe", "group history", "group list", "group why", "connector describe",
     "connector list", "connector offsets", "connector validate", "acl check", "acl list", "user list", "quota list",
     "sandbox status", "broker safe-to-stop",
-    "transaction list", "topic keys", "topic review", "topic traffic", "topic backup", "broker why",
+    "transaction list", "topic keys", "topic review", "topic traffic", "topic backup", "broker why", "topic diff",
 }  # fmt: skip
 """Commands that change no cluster. Every other one is tested, so a new command has to be strict or be listed."""
 MAKES_IT_A_CHANGE: Final = {

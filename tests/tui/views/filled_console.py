@@ -30,6 +30,7 @@ from ktui.adapters.polling.topic_producers import TopicProducers
 from ktui.adapters.records.key_stats import sampler
 from ktui.adapters.transactions.model import PartitionTransaction, TransactionsSnapshot
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
+from ktui.tui.views._mirror.monitor import MirrorMonitor, PeerReport
 from ktui.tui.views.acls import view as acls_view
 from ktui.tui.views.brokers import settings_view
 from ktui.tui.views.causes import view as causes_view
@@ -54,6 +55,7 @@ from tests.tui import states
 from tests.tui.builders import NOW, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 from tests.tui.made_up_rates import rates
+from tests.tui.mirror_report import MIRROR_REPORT
 from tests.tui.scripted_feed import SilentPool
 from tests.tui.scripted_tail import record
 from tests.tui.views.test_access_views import RULES
@@ -150,6 +152,7 @@ def _stub_reads(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(causes_view, "GroupInspection", lambda *_, **__: inspection)
     monkeypatch.setattr(upgrade_view, "UpgradeCheck", lambda *_: Check())
     monkeypatch.setattr(review_view, "TopicReviewer", Reviewer(replace(REVIEW, findings=REVIEW.findings[:2])))
+    monkeypatch.setattr(MirrorMonitor, "check", _returning(PeerReport("prod", MIRROR_REPORT)))
     monkeypatch.setattr(poller, "StopCheck", Brokers().check)
     monkeypatch.setattr(poller, "fetch_current_quorum", quorum_of)
     worker = SimpleNamespace(

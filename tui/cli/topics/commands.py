@@ -11,6 +11,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDoError, RequestError
+from ktui.tui.cli._two_clusters import resolve_clusters, source_and_target_options
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.csv_output import csv_option
 from ktui.tui.cli.exits import run_command
@@ -210,6 +211,30 @@ def review_topics(target: ConnectionConfig, **given: Any) -> None:
 
     require_address(target)
     run_command(lambda: review_topics(target, **given))
+
+
+@topic.command("diff")
+@click.argument("patterns", metavar="[PATTERN]...", nargs=-1)
+@source_and_target_options("The first cluster.", "The second cluster.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@connection_options
+def diff_topics(
+    target: ConnectionConfig, *, patterns: tuple[str, ...], as_json: bool, **profiles: str | None
+) -> None:
+    """Compare the topics of two clusters.
+
+    Compares existence, partitions, replication factor and effective configs, except for throttles. A PATTERN selects
+    topics by name, and can contain the wildcards * and ?. The connection options can replace either --source or
+    --target.
+
+    Exits 1 if the topics differ, 2 if some could not be checked, and otherwise 0.
+    """
+    from ktui.tui.cli.topics._diff import diff_topics
+
+    first, second = resolve_clusters(target, **profiles)
+    if first is None:
+        raise click.UsageError("no source cluster specified. Use --source PROFILE.")
+    run_command(lambda: diff_topics(first, second, patterns, as_json=as_json))
 
 
 @topic.command("backup")

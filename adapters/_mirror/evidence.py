@@ -1,0 +1,131 @@
+"""Reads everything that the internal topics of two clusters say about flows, without deciding which belong together."""
+
+from __future__ import annotations
+
+import time
+from collections import defaultdict
+from collections.abc import Awaitable, Mapping
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple, TypeAlias
+
+from ktui.adapters._mirror.followers import LatestRecords, LogFollower, SyncedPartition, SyncHistory
+from ktui.adapters._mirror.heartbeats import read_heartbeats
+from ktui.adapters._mirror.logs import read_compacted
+from ktui.adapters._mirror.names import HEARTBEATS_TOPIC, MirrorLog, parse_mirror_topic
+from ktui.adapters._mirror.records import Checkpoint, decode_checkpoint, decode_position
+from ktui.adapters._topic_diff.side import Side
+from ktui.adapters._topic_diff.unchecked import Unchecked
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.concurrency import gather_all
+from ktui.adapters.common.errors import AdapterError
+
+Syncs: TypeAlias = Mapping[TopicPartition, SyncedPartition]
+_SAMPLED_RECORDS: Final = 4
+
+
+class CopiedOffset(NamedTuple):
+    """The source offset of the last record that was copied, and when MirrorMaker stored it."""
+
+    offset: int
+    timestamp_ms: int
+
+
+@dataclass
+class IncomingFlow:
+    """What the target knows about the flow from one alias."""
+
+    positions: dict[TopicPartition, CopiedOffset] = field(default_factory=dict)
+    checkpoints: list[Checkpoint] | None = field(default_factory=list)
+    """None if they could not be read."""
+    heartbeat_age_s: float | None = None
+
+
+@dataclass
+class ClusterEvidence:
+    """The contents of one cluster's internal topics."""
+
+    incoming: defaultdict[str, IncomingFlow] = field(default_factory=lambda: defaultdict(IncomingFlow))
+    """The flows into the cluster, by the source's alias. Names alone prove no flow, so some may be empty."""
+    syncs: dict[str, Syncs] = field(default_factory=dict)
+    """The offset syncs, by the other cluster's alias."""
+    aliases: set[str] = field(default_factory=set)
+    """The cluster's own aliases, from the heartbeats that were written to it."""
+
+
+class EvidenceReader:
+    """A reader of one cluster's internal topics. Keep it between checks, so that it reads each record once."""
+
+    def __init__(self) -> None:
+        self._syncs = defaultdict[str, LogFollower[SyncHistory]](lambda: LogFollower(SyncHistory))
+        self._latest = defaultdict[str, LogFollower[LatestRecords]](lambda: LogFollower(LatestRecords))
+
+    async def read(self, side: Side, unchecked: Unchecked, *, is_target: bool) -> ClusterEvidence:
+        """Read the syncs and the cluster's aliases, and on a target also the positions, checkpoints and heartbeats."""
+        found = ClusterEvidence()
+
+        async def attempt(topic: Topic, read: Awaitable[None]) -> None:
+            try:
+                await read
+            except AdapterError as error:
+                unchecked.add("records", side.name, error, topic.name)
+
+        reads = ((topic, self._start(side, topic, found, is_target=is_target)) for topic in side.topics)
+        await gather_all(attempt(topic, read) for topic, read in reads if read is not None)
+        return found
+
+    def _start(
+        self, side: Side, topic: Topic, found: ClusterEvidence, *, is_target: bool
+    ) -> Awaitable[None] | None:
+        """Return the read that adds a topic's contents to `found`, or None if the topic is of no interest."""
+        log, alias = parse_mirror_topic(topic.name) or (None, "")
+        if topic.name == HEARTBEATS_TOPIC:
+            return _read_aliases(side, found)
+        if log is MirrorLog.SYNCS:
+            return self._read_syncs(side, topic, alias, found)
+        if not is_target:
+            return None
+        if log is MirrorLog.POSITIONS:
+            return self._read_positions(side, topic, found)
+        if log is MirrorLog.CHECKPOINTS:
+            return self._read_checkpoints(side, topic, found.incoming[alias])
+        if log is MirrorLog.HEARTBEATS and "." not in alias:  # `b.a.heartbeats` took two hops.
+            return _read_heartbeat_age(side, topic, found.incoming[alias])
+        if log is None and "offset" in topic.name.lower() and not topic.belongs_to_kafka:
+            return self._read_worker_offsets(side, topic, found)
+        return None
+
+    async def _read_syncs(self, side: Side, topic: Topic, alias: str, found: ClusterEvidence) -> None:
+        found.syncs[alias] = (await self._syncs[topic.name].catch_up(side.client, topic)).partitions()
+
+    async def _read_checkpoints(self, side: Side, topic: Topic, flow: IncomingFlow) -> None:
+        flow.checkpoints = None
+        latest = await self._latest[topic.name].catch_up(side.client, topic)
+        flow.checkpoints = [checkpoint for checkpoint, _ in latest.decoded(decode_checkpoint)]
+
+    async def _read_positions(self, side: Side, topic: Topic, found: ClusterEvidence) -> None:
+        latest = await self._latest[topic.name].catch_up(side.client, topic)
+        for position, timestamp_ms in latest.decoded(decode_position):
+            known, key = found.incoming[position.cluster].positions, (position.topic, position.partition)
+            if (
+                key not in known or known[key].timestamp_ms < timestamp_ms
+            ):  # The flow may have moved to Connect.
+                known[key] = CopiedOffset(position.offset, timestamp_ms)
+
+    async def _read_worker_offsets(self, side: Side, topic: Topic, found: ClusterEvidence) -> None:
+        """Read a topic whose name suggests a Connect worker's offsets, if a sample of its keys agrees."""
+        try:
+            sample = await read_compacted(side.client, topic.name, lambda key, _: key, _SAMPLED_RECORDS)
+        except AdapterError:
+            return  # It may be any application's topic, and the offset syncs show the progress too.
+        if any(entry.value.startswith(b'["') for entry in sample.entries):
+            await self._read_positions(side, topic, found)
+
+
+async def _read_aliases(side: Side, found: ClusterEvidence) -> None:
+    found.aliases |= {beat.target for beat in await read_heartbeats(side.client, HEARTBEATS_TOPIC)}
+
+
+async def _read_heartbeat_age(side: Side, topic: Topic, flow: IncomingFlow) -> None:
+    if heartbeats := await read_heartbeats(side.client, topic.name):
+        flow.heartbeat_age_s = max(0.0, time.time() - max(beat.timestamp_ms for beat in heartbeats) / 1000)

@@ -1,0 +1,94 @@
+"""The result of checking the flows between two clusters. An unknown value is None."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+from ktui.adapters._topic_diff.compare import Difference
+from ktui.frozen import frozen
+
+
+@frozen
+class MirroredTopic:
+    """The progress of one topic's copy."""
+
+    name: str
+    target_name: str
+    lag: int | None = None
+    """An upper bound of the records that are not copied yet, in the partitions that could be read."""
+    lag_s: float | None = None
+    """The age of the oldest record that is not copied yet."""
+    lost: int | None = None
+    """The records that were deleted before they were copied. Their number is unknown after a recreation."""
+    is_partial: bool = False
+    """Whether some partitions could not be read, so that `lag` and `lost` may be higher."""
+    is_recreated: bool = False
+    is_deleted: bool = False
+    """Whether the source no longer has the topic."""
+    last_copy_age_s: float | None = None
+    """The time since MirrorMaker last recorded progress, which the target knows even if the source is down."""
+    weaknesses: tuple[Difference, ...] = ()
+
+    @property
+    def has_loss(self) -> bool:
+        return self.is_recreated or bool(self.lost)
+
+
+class Readiness(StrEnum):
+    """Whether a group can continue on the target, or why not. Scripts rely on the values."""
+
+    READY = "ready"
+    NO_CHECKPOINT = "no-checkpoint"
+    """MirrorMaker has not translated the group's offsets."""
+    NOT_SYNCED = "not-synced"
+    """There are checkpoints, but the group lacks offsets on the target."""
+    ACTIVE = "active-on-target"
+    """The group has members on the target, so MirrorMaker does not update its offsets."""
+    AHEAD = "ahead-on-target"
+    """The group would skip records that it has not consumed, usually after a rewind on the source."""
+    UNCOPIED = "records-not-copied"
+    UNMIRRORED = "topic-not-mirrored"
+    UNKNOWN = "unknown"
+
+
+@frozen
+class StandbyGroup:
+    """What a consumer group would experience if it moved to the target now."""
+
+    name: str
+    readiness: Readiness
+    duplicates: int | None = None
+    missed: int | None = None
+    topics: tuple[str, ...] = ()
+    """The topics that the readiness is about."""
+
+    @property
+    def is_ready(self) -> bool | None:
+        return None if self.readiness is Readiness.UNKNOWN else self.readiness is Readiness.READY
+
+
+@frozen
+class Flow:
+    """One replication flow. `source` and `target` are MirrorMaker's aliases, as far as they are known."""
+
+    source: str
+    target: str
+    is_running: bool | None
+    heartbeat_age_s: float | None
+    topics: tuple[MirroredTopic, ...]
+    groups: tuple[StandbyGroup, ...]
+    has_source: bool = True
+    """False if only the target was read. The groups are then judged by their last checkpoints."""
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether the flow has stopped or lost records."""
+        return self.is_running is False or any(topic.has_loss for topic in self.topics)
+
+
+@frozen
+class MirrorReport:
+    """The flows that were found, and what could not be checked."""
+
+    flows: tuple[Flow, ...]
+    not_checked: tuple[str, ...]

@@ -1,0 +1,153 @@
+"""Predicts what each consumer group would read twice or miss if it moved to the target now. Does no I/O.
+
+The prediction starts from the offsets that the group has on the target. Checkpoints only say what MirrorMaker offers.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+from typing import Final, NamedTuple
+
+from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
+from ktui.adapters._mirror.model import Readiness, StandbyGroup
+from ktui.adapters._mirror.names import is_mirror_topic, remote_topic
+from ktui.adapters._mirror.pairing import PairedFlow
+from ktui.adapters._mirror.progress import PartitionState
+from ktui.adapters._mirror.records import Checkpoint
+from ktui.adapters._mirror.topics import FlowProgress
+from ktui.adapters.client.types import TopicPartition
+
+_IN_FLIGHT_S: Final = 90.0
+"""The age up to which a running flow's lag is normal. By default, MirrorMaker stores its positions once a minute."""
+_WORST_FIRST: Final = (
+    Readiness.ACTIVE, Readiness.NO_CHECKPOINT, Readiness.NOT_SYNCED, Readiness.AHEAD, Readiness.UNCOPIED,
+    Readiness.UNMIRRORED, Readiness.UNKNOWN, Readiness.READY,
+)  # fmt: skip
+
+
+class _Outcome(NamedTuple):
+    """The prediction for one partition."""
+
+    readiness: Readiness
+    duplicates: int | None = None
+    missed: int | None = None
+
+
+class FailoverForecast:
+    """The forecast for the groups of one flow."""
+
+    def __init__(
+        self, flow: PairedFlow, progress: FlowProgress, on_target: ClusterGroups, *, is_running: bool
+    ) -> None:
+        self._flow = flow
+        self._progress = progress
+        self._on_target = on_target
+        self._is_running = is_running
+        originals = {copy: name for name, copy in flow.copies.items()}
+        self._checkpoints: defaultdict[str, dict[TopicPartition, Checkpoint]] = defaultdict(dict)
+        for checkpoint in flow.incoming.checkpoints or ():
+            if checkpoint.topic in originals:
+                key = originals[checkpoint.topic], checkpoint.partition
+                self._checkpoints[checkpoint.group][key] = checkpoint
+
+    def groups(self, on_source: ClusterGroups | None) -> Iterator[StandbyGroup]:
+        """Yield the groups that consume a mirrored topic. Without the source, their checkpoints stand in for it."""
+        for name in sorted({*self._checkpoints, *(on_source.groups if on_source else ())}):
+            checkpoints = self._checkpoints.get(name, {})
+            if on_source is None:
+                yield self._judge(name, {key: checkpoint.upstream for key, checkpoint in checkpoints.items()})
+            elif (group := on_source.get(name)) is None:
+                if checkpoints:
+                    yield StandbyGroup(name, Readiness.UNKNOWN)
+            elif any(topic in self._flow.copies for topic, _ in group.offsets):
+                yield self._judge(name, group.offsets)
+
+    def _judge(self, name: str, committed: Mapping[TopicPartition, int]) -> StandbyGroup:
+        standby = self._on_target.get(name)
+        if standby is None:
+            return StandbyGroup(name, Readiness.UNKNOWN)
+        outcomes = [
+            (key[0], self._judge_partition(name, key, offset, standby))
+            for key, offset in committed.items()
+            if self._must_be_mirrored(key[0])
+        ]
+        states = {outcome.readiness for _, outcome in outcomes}
+        worst = (
+            Readiness.ACTIVE
+            if standby.is_active
+            else min(states, key=_WORST_FIRST.index, default=Readiness.UNKNOWN)
+        )
+        topics = sorted({topic for topic, outcome in outcomes if outcome.readiness is worst})
+        if standby.is_active and Readiness.AHEAD in states:  # It has consumed those records on the target.
+            return StandbyGroup(name, worst)
+        duplicates = _total([outcome.duplicates for _, outcome in outcomes])
+        missed = _total([outcome.missed for _, outcome in outcomes])
+        return StandbyGroup(name, worst, duplicates, missed, tuple(topics))
+
+    def _must_be_mirrored(self, topic: str) -> bool:
+        """Return False for a topic that came from the target, which MirrorMaker does not copy back."""
+        alias = self._flow.target_alias
+        return not is_mirror_topic(topic) and (alias is None or not topic.startswith(remote_topic(alias, "")))
+
+    def _judge_partition(
+        self, group: str, key: TopicPartition, committed: int, standby: GroupOffsets
+    ) -> _Outcome:
+        if key[0] not in self._flow.copies:
+            return _Outcome(Readiness.UNMIRRORED, duplicates=0)
+        state, checkpoint = self._progress.partitions.get(key), self._checkpoints.get(group, {}).get(key)
+        resumes_at = standby.offsets.get((self._flow.copies[key[0]], key[1]))
+        if state is not None and state.copy is not None and state.copy.end == 0:
+            counts: tuple[int, int] | None = (0, 0)  # No offset is needed where there is nothing to read.
+        elif resumes_at is None:
+            if checkpoint is None and self._flow.incoming.checkpoints is not None:
+                return _Outcome(Readiness.NO_CHECKPOINT)
+            return _Outcome(Readiness.NOT_SYNCED)
+        else:
+            counts = state and count_overlap(state, committed, resumes_at, checkpoint)
+        uncopied = self._count_uncopied(key, committed)
+        if counts is None or uncopied is None:
+            return _Outcome(Readiness.UNKNOWN)
+        duplicates, skipped = counts
+        readiness = Readiness.AHEAD if skipped else Readiness.UNCOPIED if uncopied else Readiness.READY
+        return _Outcome(readiness, duplicates, skipped + uncopied)
+
+    def _count_uncopied(self, key: TopicPartition, committed: int) -> int | None:
+        """Return the records that the group has not consumed and that are not about to reach the target."""
+        if not self._progress.has_source:
+            return 0
+        if (backlog := self._progress.backlogs.get(key)) is None:
+            return None
+        if self._is_running and (backlog.age_s or 0.0) <= _IN_FLIGHT_S:
+            return 0
+        return len(range(max(committed, backlog.offsets.start), backlog.offsets.stop))
+
+
+def count_overlap(
+    state: PartitionState, committed: int, resumes_at: int, checkpoint: Checkpoint | None
+) -> tuple[int, int] | None:
+    """Return the records of the copy that a group would read again and those that it would skip, or None if unknown.
+
+    `committed` is the group's offset on the source, and `resumes_at` its offset on the target.
+    """
+    copy, next_offset = state.copy, state.next_offset
+    if copy is None or state.is_recreated:
+        return None
+    resumes_at = min(max(resumes_at, copy.first), copy.end)
+    # MirrorMaker never translates to a later record, so nothing before a checkpoint that still applies is skipped.
+    safe = (
+        checkpoint.downstream if checkpoint is not None and checkpoint.upstream <= committed else copy.first
+    )
+    passed = range(max(safe, copy.first), resumes_at)
+    if state.synced is not None:
+        count_before = state.synced.offsets.count_before
+        duplicates = count_before(committed, range(resumes_at, copy.end))
+        return duplicates, len(passed) - count_before(committed, passed)
+    if next_offset is None:
+        return None
+    translated = min(copy.end, max(safe, copy.end - (next_offset - committed)))  # exact if there are no gaps
+    return max(0, translated - resumes_at), max(0, resumes_at - translated)
+
+
+def _total(counts: list[int | None]) -> int | None:
+    return None if not counts or None in counts else sum(filter(None, counts))

@@ -1,0 +1,137 @@
+"""Lag, losses and the failover forecast of one partition, with the offsets that a real MirrorMaker produced."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from ktui.adapters._mirror.evidence import CopiedOffset, IncomingFlow
+from ktui.adapters._mirror.followers import SyncHistory
+from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
+from ktui.adapters._mirror.model import Readiness
+from ktui.adapters._mirror.pairing import PairedFlow
+from ktui.adapters._mirror.progress import PartitionState, count_lost
+from ktui.adapters._mirror.readiness import FailoverForecast, count_overlap
+from ktui.adapters._mirror.records import Checkpoint
+from ktui.adapters._mirror.topics import Backlog, FlowProgress
+from ktui.adapters.client.types import OffsetRange
+from tests.support.mirror_records import sync_record
+
+KEY = ("t", 0)
+
+
+def state(
+    position: int | None, syncs: list[tuple[int, int]], source: tuple[int, int] | None, copy_end: int
+) -> PartitionState:
+    """Return a partition whose syncs were written after its position."""
+    history = SyncHistory()
+    pairs = (sync_record(*KEY, *sync) for sync in syncs)
+    records: Any = [SimpleNamespace(key=key, value=value, timestamp=2) for key, value in pairs]
+    history.add(records)
+    return PartitionState(
+        None if position is None else CopiedOffset(position, 1),
+        history.partitions().get(KEY),
+        source and OffsetRange(*source),
+        OffsetRange(0, copy_end),
+    )
+
+
+@pytest.mark.parametrize(
+    ("partition", "uncopied", "lost"),
+    [
+        pytest.param(
+            state(None, [(0, 0), (909, 909)], (0, 1000), 1000), range(910, 1000), 0, id="no position yet"
+        ),
+        pytest.param(state(None, [(909, 909)], (1000, 1000), 1000), range(0), 0, id="copied, then expired"),
+        pytest.param(
+            state(61, [(101, 101), (62, 120)], (0, 200), 121), range(63, 200), 0, id="after a crash"
+        ),
+        pytest.param(
+            state(999, [(999, 999)], (1200, 1500), 1000), range(1200, 1500), 200, id="about to skip"
+        ),
+        pytest.param(
+            state(1499, [(999, 699), (1200, 700)], (1200, 1500), 1000), range(0), 200, id="has skipped"
+        ),
+        pytest.param(
+            state(31, [(0, 0), (11, 10), (22, 20)], (33, 33), 30), range(0), 0, id="expired markers"
+        ),
+        pytest.param(state(99, [(0, 0), (50, 10)], (0, 100), 60), range(0), 0, id="aborted records"),
+        pytest.param(
+            state(49, [(49, 49), (0, 50)], (0, 10), 51), range(1, 10), 0, id="restarted after recreation"
+        ),
+        pytest.param(state(None, [], (5, 10), 0), range(5, 10), 0, id="nothing copied"),
+        pytest.param(state(None, [], (5, 10), 3), None, 0, id="copied without a trace"),
+        pytest.param(state(9, [], None, 10), None, 0, id="source unreadable"),
+    ],
+)
+def test_lag_and_losses_follow_from_positions_and_the_last_sync(partition, uncopied, lost):
+    assert (partition.uncopied, count_lost([partition], may_be_compacted=False)) == (uncopied, lost)
+    assert not partition.is_recreated
+
+
+def test_a_gap_in_a_compacted_topic_is_no_loss():
+    assert (
+        count_lost([state(1499, [(999, 699), (1200, 700)], (1200, 1500), 1000)], may_be_compacted=True) == 0
+    )
+
+
+def test_a_position_beyond_the_end_means_that_the_topic_was_recreated():
+    partition = state(49, [(49, 49)], (0, 10), 50)
+    assert (partition.is_recreated, partition.uncopied) == (True, range(10))
+    assert count_overlap(partition, 5, 50, None) is None
+
+
+@pytest.mark.parametrize(
+    ("partition", "committed", "resumes_at", "expected"),
+    [
+        pytest.param(
+            state(999, [(0, 0), (505, 505)], (0, 1000), 1000), 550, 405, (145, 0), id="thinned syncs"
+        ),
+        pytest.param(state(999, [(300, 0)], (300, 1000), 700), 550, 203, (47, 0), id="shifted copy"),
+        pytest.param(state(31, [(0, 0), (11, 10), (22, 20)], (0, 33), 30), 25, 1, (22, 0), id="markers"),
+        pytest.param(state(199, [(0, 0), (62, 120)], (0, 200), 258), 100, 90, (48, 0), id="copied twice"),
+        pytest.param(state(999, [(0, 0)], (0, 1500), 1000), 1200, 910, (90, 0), id="group ahead of the copy"),
+        pytest.param(state(999, [(0, 0)], (0, 1000), 1000), 1, 1000, (0, 999), id="rewound"),
+        pytest.param(state(1499, [], None, 1500), 1200, 1118, (82, 0), id="source down"),
+    ],
+)
+def test_duplicates_and_skipped_records_are_counted_across_gaps(partition, committed, resumes_at, expected):
+    assert count_overlap(partition, committed, resumes_at, None) == expected
+
+
+def test_markers_do_not_look_like_skipped_records_while_the_source_is_down():
+    assert count_overlap(state(31, [], None, 30), 11, 10, Checkpoint("g", "a.t", 0, 11, 10)) == (0, 0)
+
+
+def forecast(standby: GroupOffsets | None, *, backlog_age_s: float = 0.0, is_complete: bool = True):
+    """Judge a group at offset 50 of a running flow that has copied 100 of 110 records."""
+    incoming = IncomingFlow(checkpoints=[Checkpoint("g", "a.t", 0, 50, 40)])
+    partitions = {KEY: state(99, [(0, 0)], (0, 110), 100)}
+    progress = FlowProgress((), partitions, {KEY: Backlog(range(100, 110), backlog_age_s)}, has_source=True)
+    on_target = ClusterGroups({"g": standby} if standby else {}, is_complete)
+    judge = FailoverForecast(
+        PairedFlow("a", "b", incoming, {}, {"t": "a.t"}), progress, on_target, is_running=True
+    )
+    (group,) = judge.groups(ClusterGroups({"g": GroupOffsets({KEY: 50, ("b.t", 0): 7}, True)}, True))
+    return group.readiness, group.duplicates, group.missed
+
+
+def test_records_in_flight_count_as_missed_only_once_they_are_late():
+    standby = GroupOffsets({("a.t", 0): 40}, False)
+    assert forecast(standby) == (Readiness.READY, 10, 0)
+    assert forecast(standby, backlog_age_s=600) == (Readiness.UNCOPIED, 10, 10)
+
+
+def test_a_checkpoint_without_offsets_on_the_target_is_not_ready():
+    assert forecast(None) == (Readiness.NOT_SYNCED, None, None)
+
+
+def test_a_group_that_may_be_hidden_on_the_target_is_unknown():
+    assert forecast(None, is_complete=False) == (Readiness.UNKNOWN, None, None)
+
+
+def test_a_group_with_members_on_the_target_is_not_ready_and_has_missed_nothing_there():
+    assert forecast(GroupOffsets({("a.t", 0): 40}, True)) == (Readiness.ACTIVE, 10, 0)
+    assert forecast(GroupOffsets({("a.t", 0): 90}, True)) == (Readiness.ACTIVE, None, None)

@@ -1,0 +1,40 @@
+"""Which differences make a copy weaker than its source."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters._topic_diff.compare import Difference, DifferenceKind
+from ktui.adapters._topic_diff.safety import is_weaker
+from ktui.adapters._topic_diff.unchecked import Unchecked
+
+
+@pytest.mark.parametrize(
+    ("kind", "config", "stronger", "weaker"),
+    [
+        (DifferenceKind.PARTITIONS, None, 12, 3),
+        (DifferenceKind.REPLICATION_FACTOR, None, 3, 2),
+        (DifferenceKind.CONFIG, "min.insync.replicas", "2", "1"),
+        (DifferenceKind.CONFIG, "retention.ms", "-1", "604800000"),
+        (DifferenceKind.CONFIG, "retention.bytes", "1000", "999"),
+        (DifferenceKind.CONFIG, "unclean.leader.election.enable", "false", "true"),
+    ],
+)
+def test_only_the_less_safe_direction_is_weaker(kind, config, stronger, weaker):
+    assert is_weaker(Difference("t", kind, config, stronger, weaker))
+    assert not is_weaker(Difference("t", kind, config, weaker, stronger))
+
+
+def test_a_tuning_config_is_not_weaker():
+    assert not is_weaker(Difference("t", DifferenceKind.CONFIG, "segment.bytes", "2000", "1000"))
+
+
+def test_failures_with_one_cause_share_a_line():
+    unchecked = Unchecked()
+    for name in ("t1", "t2", "t3", "t4", "t5"):
+        unchecked.add("configs", "prod", f"needs DescribeConfigs on topic {name}", name)
+    unchecked.add("configs", "prod", "no response", "t6")
+    assert [line.partition(" on prod")[0] for line in unchecked.lines()] == [
+        "configs of t1, t2, t3 and 2 more",
+        "configs of t6",
+    ]

@@ -1,0 +1,106 @@
+"""The `:mirror` screen, and how it connects to the other cluster."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from ktui.adapters._mirror.check import MirrorCheck
+from ktui.adapters._mirror.model import MirrorReport
+from ktui.adapters._topic_diff.side import Side
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
+from ktui.tui.views._mirror import monitor
+from ktui.tui.views._mirror.view import PERIOD_S
+from tests.tui.builders import small
+from tests.tui.harness import Console, console
+from tests.tui.mirror_report import MIRROR_REPORT
+
+CLUSTER = SimpleNamespace(
+    pool=None, target=ConnectionConfig(name="standby"), pictures=SimpleNamespace(snapshot=small)
+)
+
+
+@dataclass
+class Peer:
+    """The profile `prod`, with the attempts to connect to it and the directions that were checked."""
+
+    error: AdapterError | None = None
+    attempts: int = 0
+    checked: list[tuple[str | None, str]] = field(default_factory=list)
+
+    async def open(self, _: object, name: str, __: object) -> SimpleNamespace:
+        self.attempts += 1
+        if self.error is not None:
+            raise self.error
+        return SimpleNamespace(name=name)
+
+    async def run(self, source: Side | None, target: Side) -> MirrorReport:
+        self.checked.append((source and source.name, target.name))
+        return MIRROR_REPORT if target.name == "standby" else MirrorReport((), ())
+
+
+@pytest.fixture
+def peer(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Peer:
+    (config := tmp_path / "ktui" / "config.toml").parent.mkdir()
+    config.write_text('[profiles.prod]\nbootstrap_servers = "127.0.0.1:1"\n')
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+    peer = Peer()
+    monkeypatch.setattr(monitor, "open_side", peer.open)
+    monkeypatch.setattr(MirrorCheck, "run", peer.run)
+    return peer
+
+
+@asynccontextmanager
+async def opened(
+    command: str, awaited: str, *, can_switch: bool = True, **more: Any
+) -> AsyncIterator[Console]:
+    async with console(small(), cluster=CLUSTER, can_switch=can_switch, **more) as ui:
+        await ui.command(command)
+        await ui.pass_time(1)
+        await ui.until(lambda: awaited in ui.text)
+        yield ui
+
+
+async def test_both_directions_are_checked_and_problems_come_first(peer: Peer) -> None:
+    async with opened("mirror prod", "Copied from a to a.events", size=(160, 30)) as ui:
+        assert peer.checked[:2] == [("prod", "standby"), ("standby", "prod")]
+        assert "a → b: running, last heartbeat 1s ago, 1 topic lost records, 1 of 2 groups ready" in ui.text
+        assert ui.line_with("audit").split()[-5:] == ["0", "999", "ahead", "on", "target"]
+        assert "min.insync.replicas 1 (source: 2)" in ui.text
+        assert ui.text.index("audit") < ui.text.index("billing")
+
+
+async def test_the_target_is_shown_alone_while_the_source_is_down(peer: Peer) -> None:
+    peer.error = NoResponseError("no response")
+    async with opened("mirror prod", "Could not check the cluster prod: no response") as ui:
+        assert set(peer.checked) == {(None, "standby")}
+        assert "billing" in ui.text
+
+
+async def test_a_failed_login_is_repeated_only_on_request(peer: Peer) -> None:
+    peer.error = ConfigError("no password")
+    async with opened("mirror prod", "no password") as ui:
+        await ui.pass_time(3 * PERIOD_S)
+        await ui.until(lambda: len(peer.checked) > 1)
+        assert peer.attempts == 1
+        await ui.press("r")
+        await ui.pass_time(1)
+        await ui.until(lambda: peer.attempts == 2)
+
+
+async def test_a_console_that_cannot_switch_clusters_reaches_no_other_profile(peer: Peer) -> None:
+    async with opened("mirror prod", "cannot connect to other clusters", can_switch=False):
+        assert peer.attempts == 0
+
+
+@pytest.mark.usefixtures("peer")
+async def test_an_unknown_profile_is_named() -> None:
+    async with opened("mirror prd", "there is no profile prd") as ui:
+        assert "billing" not in ui.text

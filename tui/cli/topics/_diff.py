@@ -1,0 +1,56 @@
+"""The implementation of `ktui topic diff`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import AsyncExitStack
+from typing import Final
+
+from ktui.adapters._topic_diff.compare import Difference, DifferenceKind, compare_topics, select_topics
+from ktui.adapters._topic_diff.unchecked import Unchecked
+from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.topic_patterns import matches
+from ktui.tui.cli._two_clusters import NamedCluster, open_named
+from ktui.tui.cli.exits import ExitCode, print_error
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import counted
+from ktui.tui.text.sanitise import safe
+
+_EXISTENCE: Final = {
+    DifferenceKind.MISSING: ("exists", "missing"),
+    DifferenceKind.EXTRA: ("missing", "exists"),
+}
+
+
+async def diff_topics(
+    source: NamedCluster, target: NamedCluster, patterns: Sequence[str], *, as_json: bool
+) -> int:
+    """Compare the topics that match the patterns, or all topics, print the differences and return the exit code."""
+    unchecked = Unchecked()
+    async with AsyncExitStack() as stack:
+        sides = await gather_pair(open_named(stack, source), open_named(stack, target))
+        names = select_topics(*sides, patterns)
+        differences, _ = await compare_topics(*sides, {name: name for name in names}, unchecked)
+    for pattern in patterns:
+        if not any(matches(pattern, name) for name in names):
+            unchecked.add(f"'{pattern}'", "either cluster", "no topic that you may describe matches it")
+    not_checked = unchecked.lines()
+    if as_json:
+        print_json({"differences": [one._asdict() for one in differences], "not_checked": not_checked})
+    elif differences:
+        titles = ("TOPIC", "DIFFERENCE", f"SOURCE ({safe(source.name)})", f"TARGET ({safe(target.name)})")
+        print_lines(table_lines(titles, list(map(_row, differences))))
+    elif not not_checked:
+        print_lines([f"No differences in {counted(len(names), 'topic')}."])
+    for line in () if as_json else not_checked:
+        print_error(f"could not check {line}")
+    if differences:
+        return ExitCode.UNHEALTHY
+    return ExitCode.NO_CONNECTION if not_checked else ExitCode.DONE
+
+
+def _row(difference: Difference) -> tuple[str, ...]:
+    topic, kind, config, *values = difference
+    what = "topic" if kind in _EXISTENCE else config or kind.replace("-", " ")
+    return tuple(safe(str(cell)) for cell in (topic, what, *_EXISTENCE.get(kind, values)))

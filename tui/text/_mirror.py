@@ -1,0 +1,125 @@
+"""The words for MirrorMaker flows, which the Mirror screen and `ktui mirror status` share. They are not sanitised."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters._mirror.model import Flow, MirroredTopic, Readiness, StandbyGroup
+from ktui.adapters._topic_diff.compare import Difference, DifferenceKind
+from ktui.adapters.common.errors import AdapterError
+from ktui.tui.text.formats import UNKNOWN, age, counted, number
+from ktui.widgets.text.cells import Tone
+
+TARGET_ONLY: Final = (
+    "Only the target was read: lag and losses are unknown, and groups are judged by their checkpoints."
+)
+NO_FLOW_ADVICE: Final = (
+    "Check the direction, and that you may describe and read MirrorMaker's internal topics."
+)
+_GROUP_TEXTS: Final = {
+    Readiness.READY: ("ready", "The group has offsets on the target, and would skip no copied record."),
+    Readiness.NO_CHECKPOINT: (
+        "no checkpoint",
+        "MirrorMaker has not translated the group's offsets. Check its groups and groups.exclude settings.",
+    ),
+    Readiness.NOT_SYNCED: (
+        "offsets not synced",
+        "The group lacks offsets on the target. Set sync.group.offsets.enabled=true in MirrorMaker.",
+    ),
+    Readiness.ACTIVE: (
+        "active on target",
+        "MirrorMaker does not update the group's offsets while it has members on the target.",
+    ),
+    Readiness.AHEAD: (
+        "ahead on target",
+        "The group would skip records, because MirrorMaker does not sync a rewind. Reset its offsets on the target.",
+    ),
+    Readiness.UNCOPIED: (
+        "records not copied",
+        "The target lacks records that the group has not consumed. Let MirrorMaker catch up.",
+    ),
+    Readiness.UNMIRRORED: (
+        "topic not mirrored",
+        "The group also consumes a topic that the flow does not copy. Check MirrorMaker's topics setting.",
+    ),
+    Readiness.UNKNOWN: ("unknown", "Some of the group's offsets could not be read or translated."),
+}
+_FLOW_STATES: Final = {True: "running", False: "stopped", None: "unknown"}
+_LAYOUT_NAMES: Final = {
+    DifferenceKind.PARTITIONS: "partitions",
+    DifferenceKind.REPLICATION_FACTOR: "replication factor",
+}
+
+
+def describe_outage(name: str, error: AdapterError) -> str:
+    """Return the entry of `not_checked` for a cluster that cannot be read."""
+    return f"the cluster {name}: {str(error).rstrip('.')}"
+
+
+def describe_flow(flow: Flow) -> str:
+    """Return a line such as `a → b: running, last heartbeat 1s ago, 2 of 3 groups ready`."""
+    heartbeat_age_s = flow.heartbeat_age_s
+    parts = [
+        _FLOW_STATES[flow.is_running],
+        "no heartbeat" if heartbeat_age_s is None else f"last heartbeat {age(heartbeat_age_s)} ago",
+    ]
+    if lossy := sum(topic.has_loss for topic in flow.topics):
+        parts.append(f"{counted(lossy, 'topic')} lost records")
+    if flow.groups:
+        ready = sum(group.is_ready is True for group in flow.groups)
+        parts.append(f"{number(ready)} of {counted(len(flow.groups), 'group')} ready")
+    return f"{flow.source} → {flow.target}: {', '.join(parts)}"
+
+
+def flow_tone(flow: Flow) -> Tone:
+    if flow.has_failed:
+        return Tone.BAD
+    is_ready = flow.is_running and flow.has_source and all(group.is_ready for group in flow.groups)
+    return Tone.GOOD if is_ready else Tone.WARN
+
+
+def topic_figures(topic: MirroredTopic) -> tuple[str, str, str]:
+    """Return the lag, the time lag and the lost records."""
+    figures = number(topic.lag), UNKNOWN if topic.lag_s is None else age(topic.lag_s), number(topic.lost)
+    lag, lag_s, lost = (f"≥{text}" if topic.is_partial and text != UNKNOWN else text for text in figures)
+    return lag, lag_s, lost
+
+
+def topic_state(topic: MirroredTopic) -> str:
+    """Return everything that is wrong with a copy, or else its progress."""
+    if topic.is_deleted:
+        return "deleted on source"
+    problems = ["recreated on source"] if topic.is_recreated else ["lost records"] if topic.lost else []
+    if problems := problems + list(map(describe_weakness, topic.weaknesses)):
+        return ", ".join(problems)
+    if topic.lag is None and topic.last_copy_age_s is not None:
+        return f"last copied {age(topic.last_copy_age_s)} ago"
+    return "lagging" if topic.lag else "unknown" if topic.lag is None or topic.is_partial else "caught up"
+
+
+def describe_weakness(difference: Difference) -> str:
+    """Return a phrase such as `min.insync.replicas 1 (source: 2)`."""
+    if difference.kind is DifferenceKind.MISSING:
+        return "missing on target"
+    name = difference.config or _LAYOUT_NAMES[difference.kind]
+    return f"{name} {difference.target} (source: {difference.source})"
+
+
+def topic_tone(topic: MirroredTopic) -> Tone:
+    if topic.has_loss:
+        return Tone.BAD
+    return Tone.WARN if topic.weaknesses else Tone.MUTED if topic.lag is None else Tone.NORMAL
+
+
+def group_state(group: StandbyGroup) -> str:
+    return _GROUP_TEXTS[group.readiness][0]
+
+
+def group_advice(group: StandbyGroup) -> str:
+    """Return the group's state with its meaning and, if the group is not ready, what to do."""
+    state, advice = _GROUP_TEXTS[group.readiness]
+    return f"{state.capitalize()}: {advice}"
+
+
+def group_tone(group: StandbyGroup) -> Tone:
+    return {True: Tone.GOOD, False: Tone.WARN, None: Tone.MUTED}[group.is_ready]

@@ -1,0 +1,1 @@
+"""The Mirror screen: MirrorMaker's lag and failover readiness."""
