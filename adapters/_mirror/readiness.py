@@ -97,8 +97,8 @@ class FailoverForecast:
             return _Outcome(Readiness.UNMIRRORED, duplicates=0)
         state, checkpoint = self._progress.partitions.get(key), self._checkpoints.get(group, {}).get(key)
         resumes_at = standby.offsets.get((self._flow.copies[key[0]], key[1]))
-        if state is not None and state.copy is not None and state.copy.end == 0:
-            counts: tuple[int, int] | None = (0, 0)  # No offset is needed where there is nothing to read.
+        if state is not None and _needs_no_offset(state, committed):
+            counts: tuple[int, int] | None = (0, 0)
         elif resumes_at is None:
             if checkpoint is None and self._flow.incoming.checkpoints is not None:
                 return _Outcome(Readiness.NO_CHECKPOINT)
@@ -121,6 +121,12 @@ class FailoverForecast:
         if self._is_running and (backlog.age_s or 0.0) <= _IN_FLIGHT_S:
             return 0
         return len(range(max(committed, backlog.offsets.start), backlog.offsets.stop))
+
+
+def _needs_no_offset(state: PartitionState, committed: int) -> bool:
+    """Return whether the copy is empty, and the group has consumed nothing that will still be copied."""
+    source, copy = state.source, state.copy
+    return source is not None and copy is not None and copy.end == 0 and committed <= source.first
 
 
 def count_overlap(

@@ -135,3 +135,13 @@ def test_a_group_that_may_be_hidden_on_the_target_is_unknown():
 def test_a_group_with_members_on_the_target_is_not_ready_and_has_missed_nothing_there():
     assert forecast(GroupOffsets({("a.t", 0): 40}, True)) == (Readiness.ACTIVE, 10, 0)
     assert forecast(GroupOffsets({("a.t", 0): 90}, True)) == (Readiness.ACTIVE, None, None)
+
+
+@pytest.mark.parametrize(("committed", "expected"), [(0, Readiness.READY), (50, Readiness.NO_CHECKPOINT)])
+def test_an_empty_copy_needs_an_offset_only_if_the_group_has_consumed_records(committed, expected):
+    partitions, backlogs = {KEY: state(None, [], (0, 100), 0)}, {KEY: Backlog(range(100), 1.0)}
+    flow = PairedFlow("a", "b", IncomingFlow(), {}, {"t": "a.t"})
+    progress = FlowProgress((), partitions, backlogs, has_source=True)
+    judge = FailoverForecast(flow, progress, ClusterGroups({}, True), is_running=True)
+    (group,) = judge.groups(ClusterGroups({"g": GroupOffsets({KEY: committed}, True)}, True))
+    assert group.readiness is expected
