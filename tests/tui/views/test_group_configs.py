@@ -45,6 +45,7 @@ async def test_d_lists_the_configs_of_the_selected_group(cluster: LittleCluster,
         await ui.press("d")
         await ui.until(lambda: RESET in ui.text)
         assert ui.line_with(RESET).split()[:4] == [RESET, "earliest", "this", "group"]
+        assert "e edit" in ui.text
         await ui.press("enter")
         await ui.until(lambda: f"What {RESET} does." in ui.text)
         await ui.press("escape", "escape", "k", "d")

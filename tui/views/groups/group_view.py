@@ -186,6 +186,12 @@ class GroupView(TabbedView):
             offered.add("export")
         return frozenset(offered)
 
+    def priority_keys(self) -> Mapping[str, str]:
+        """Return the key bar's labels for the active tab."""
+        if self.tab == GroupTab.CONFIGS:
+            return {"edit-config": "edit", "open": "details", "next-tab": "next tab", "filter": "filter"}
+        return super().priority_keys()
+
     def history_location(self) -> Location | None:
         """Return the location of the group's history."""
         return Location(ScreenName.GROUP_HISTORY, self.subject)
