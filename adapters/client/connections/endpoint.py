@@ -79,7 +79,7 @@ class Endpoint:
 
     async def _request(self, lane: Lane, call: LaneRequest) -> bytes:
         """Send a request over its lane's connection, or pipeline it with the other reads for a distant broker."""
-        if self._joins_reads(lane, call) or (lane is Lane.READ and self._pipeline.has_other_lanes):
+        if self._uses_pipeline(lane, call):
             reads, loop = self.lane(Lane.READ), asyncio.get_running_loop()
             send = partial(reads.request, replace(call, may_be_slow=lane not in _QUICK_LANES))
             started_at, connection = loop.time(), reads._connection
@@ -99,10 +99,16 @@ class Endpoint:
     def _may_join_reads(self, lane: Lane) -> bool:
         return self.supply.policy._may_join_reads(lane) and not self._pipeline.has_stalled
 
-    def _joins_reads(self, lane: Lane, call: LaneRequest) -> bool:
-        """Return whether to pipeline a request. One that can block without ZooKeeper is never pipelined."""
-        round_trip_s = self.supply.policy.network.round_trip_s(self.address)
-        if not self._may_join_reads(lane) or round_trip_s < MIN_ROUND_TRIP_S:
+    def _uses_pipeline(self, lane: Lane, call: LaneRequest) -> bool:
+        """Return whether a request goes over the READ lane's connection while other lanes may use it too.
+
+        Other lanes keep the requests that can block without ZooKeeper. The READ lane sends its own one at a time.
+        """
+        is_distant = self.supply.policy.network.round_trip_s(self.address) >= MIN_ROUND_TRIP_S
+        is_active = is_distant and self._may_join_reads(lane)
+        if lane is Lane.READ:
+            return is_active or self._pipeline.has_other_lanes
+        if not is_active:
             return False
         reads = self.lane(Lane.READ)._connection
         versions = self.supply.shared_versions() if reads is None else reads.versions

@@ -217,6 +217,20 @@ async def test_a_distant_zookeeper_broker_gets_one_blocking_request_and_still_se
     assert (response, stub.keys().count(ApiKey.DESCRIBE_CONFIGS)) == (stub.answers[METADATA], 1)
 
 
+async def test_other_lanes_do_not_wait_for_a_blocked_request_of_the_read_lane() -> None:
+    stub = Stub({METADATA: answer(4, [], brokers=[(1, "one", 9092, None)])})
+    stub.versions = {**stub.versions, ApiKey.LEADER_AND_ISR: (0, 7), ApiKey.FIND_COORDINATOR: (0, 4)}
+    async with behind(SlowLink(rtt_s=0.1), stub) as pool:
+        pool.shares_connections = True
+        link = pool.link(1, Lane.READ, timeout_s=4 * PATIENCE_S)
+        await link.versions()
+        blocked = asyncio.create_task(link.request(ApiKey.FIND_COORDINATOR, 0, b"\0\1g", is_flexible=False))
+        await asked_for(stub, ApiKey.FIND_COORDINATOR)
+        assert await read(pool, Lane.GROUPS, timeout_s=2) == stub.answers[METADATA]
+        assert not blocked.done()
+        blocked.cancel()
+
+
 async def test_changes_are_never_pipelined() -> None:
     link = SlowLink(rtt_s=0.02)
     async with behind(link, answering()) as pool:
