@@ -112,10 +112,12 @@ def test_topic_commands(counted: Counted) -> None:
     output = counted.run("topic", "describe", *counted.names, "--json", limits=limits, uncounted=HEALTH)
     described = json.loads(output)["topics"]
     assert [topic["partitions"][0]["latest"] for topic in described] == [RECORDS] * COUNT
+    # Without this request, MirrorMaker's topics cannot be listed by prefix.
+    gaps = [] if counted.link.counts()["DescribeTopicPartitions"] else ["mirror-maker"]
     for topic in described:
         assert topic.pop("configs")
         assert [user["name"] for user in topic.pop("users")] == [topic["name"]]
-        assert topic.pop("users_not_checked") == []
+        assert [gap["check"] for gap in topic.pop("users_not_checked")] == gaps
         assert {**topic, "partitions": 1} in listed
 
     limits |= {"ListOffsets": 2, "DescribeLogDirs": 1}
