@@ -8,8 +8,10 @@ import statistics
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial
+from pathlib import Path
 from typing import Final
 
+import confluent_kafka
 import pytest
 
 from ktui import __version__
@@ -41,6 +43,12 @@ LIMIT_FACTOR: Final = 1.25
 """How far a ratio may miss its target before the test fails."""
 
 
+def kcat(*, with_scram: bool) -> list[str]:
+    """Return the command for kcat. Kafka 4 rejects the SCRAM nonce of librdkafka before 2.6.1, so use a newer one."""
+    bundled = Path(confluent_kafka.__file__).parents[1].glob("confluent_kafka.libs/librdkafka*")
+    return ["env", *(f"LD_PRELOAD={library}" for library in bundled if with_scram), str(KCAT)]
+
+
 @dataclass
 class Distant:
     """A cluster behind a delaying proxy, with one bootstrap address for each listener."""
@@ -54,7 +62,7 @@ class Distant:
     def seconds(self, tool: str, row: str, *options: str) -> float:
         """Run a tool's command for a row of the comparison, and check its output."""
         arguments, expected, times = commands_by_row(self.place)[row][tool]
-        program = shlex.join(ktui() if tool == "ktui" else [str(KCAT)])
+        program = shlex.join(ktui() if tool == "ktui" else kcat(with_scram=bool(options)))
         connection = shlex.join(options or ("-b", self.plaintext))
         line = f"{program} {arguments} {connection} <<< record && echo succeeded"
         ran = run(Command(at_once([line]), expected, times))
