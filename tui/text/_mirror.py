@@ -11,7 +11,7 @@ from ktui.tui.text.formats import UNKNOWN, age, counted, number
 from ktui.widgets.text.cells import Tone
 
 TARGET_ONLY: Final = (
-    "Only the target was read: lag and losses are unknown, and groups are judged by their checkpoints."
+    "Only the target was read. Groups are judged by their last checkpoints, and may miss uncopied records."
 )
 NO_FLOW_ADVICE: Final = (
     "Check the direction, and that you may describe and read MirrorMaker's internal topics."

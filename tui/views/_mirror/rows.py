@@ -17,12 +17,12 @@ from ktui.widgets.text.fitting import wrap_line
 COLUMNS: Final = (
     ColumnSpec("name", "NAME", 24, grow=True, min_width=14, holds_names=True),
     ColumnSpec("type", "TYPE", 5),
-    ColumnSpec("flow", "FLOW", 16, rank=3, leaves=60),
-    ColumnSpec("lag", "LAG", 10, Align.RIGHT),
-    ColumnSpec("time-lag", "TIME LAG", 8, Align.RIGHT, rank=2, leaves=44, label="time lag", unit="s"),
-    ColumnSpec("lost", "LOST", 9, Align.RIGHT, rank=1, leaves=36),
+    ColumnSpec("flow", "FLOW", 16, rank=3, leaves=30),
+    ColumnSpec("lag", "LAG", 9, Align.RIGHT),
+    ColumnSpec("time-lag", "TIME LAG", 8, Align.RIGHT, rank=2, label="time lag", unit="s"),
+    ColumnSpec("lost", "LOST", 7, Align.RIGHT, rank=1),
     ColumnSpec("duplicates", "DUPLICATES", 10, Align.RIGHT),
-    ColumnSpec("missed", "MISSED", 9, Align.RIGHT),
+    ColumnSpec("missed", "MISSED", 8, Align.RIGHT),
     ColumnSpec("state", "STATE", 40, grow=True, min_width=18, holds_status=True),
 )
 _BLANK: Final = TextRun("")

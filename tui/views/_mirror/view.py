@@ -99,8 +99,9 @@ class MirrorView(DetailedTableView):
         flows, not_checked, width = result.report.flows, result.report.not_checked, self.size.width
         for flow in flows:
             yield from rows.wrapped(words.describe_flow(flow), words.flow_tone(flow), width)
-        if flows and result.peer is None:
-            advice = " :mirror PROFILE names the source." if self.state.settings.can_switch else ""
+        if not all(flow.has_source for flow in flows):
+            can_choose = result.peer is None and self.state.settings.can_switch
+            advice = " :mirror PROFILE names the source." if can_choose else ""
             yield from rows.wrapped(words.TARGET_ONLY + advice, Tone.MUTED, width)
         for note in not_checked[:_MAX_NOTES]:
             yield from rows.wrapped(f"Could not check {note}.", Tone.WARN, width)
