@@ -107,7 +107,9 @@ def wait_for_voters(real: Real, expected: set[int]) -> dict[str, Any]:
 
 def advice(real: Real, controller: int) -> list[list[str]]:
     """Return the arguments of each ktui command that `ktui status` suggests for a controller."""
-    problems = json.loads(real.ktui("status", "--json").stdout)["wrong"]
+    ran = real.ktui("status", "--json")
+    assert ran.stdout, ran.stderr
+    problems = json.loads(ran.stdout)["wrong"]
     steps = next((each["next"] for each in problems if each["key"] == f"controller-missing:{controller}"), "")
     return [shlex.split(step)[1:] for step in steps.split(", then ") if step.startswith("ktui ")]
 

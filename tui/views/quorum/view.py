@@ -50,15 +50,14 @@ class QuorumView(TableView):
             ("LAST SEEN", "when the node last caught up (no leader: last responded)"),
             ("Committed", "records stored by a majority, which cannot be lost"),
         ),
-        (("brokers", "show the brokers"), ("events", "show controller changes")),
+        (
+            ("brokers", "show the brokers"),
+            ("events", "show controller changes"),
+            ("add-voter", "make an observer a voter"),
+            ("remove-voter", "remove a voter"),
+        ),
     )
-    KEYS: ClassVar[Mapping[str, str]] = {
-        "add-voter": "add voter",
-        "remove-voter": "remove voter",
-        "history": "history",
-        "refresh": "refresh",
-        "copy": "copy",
-    }
+    KEYS: ClassVar[Mapping[str, str]] = {"history": "history", "refresh": "refresh", "copy": "copy"}
     COLUMNS = quorum.COLUMNS
     HAS_FILTER = False
 
