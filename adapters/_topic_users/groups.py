@@ -28,8 +28,11 @@ from ktui.adapters.groups.requests.list_groups import list_groups
 
 _MAX_DESCRIBED_GROUPS: Final = 50
 """The maximum number of groups described per coordinator and topic. Groups with members come first."""
-_MAX_GROUPS_READ_WHOLE: Final = 100
-"""The most groups of one coordinator that are read without first finding the consumers among them."""
+_MAX_GROUPS_READ_WHOLE: Final = 250
+"""The most groups of one coordinator that are read without first finding the consumers among them.
+
+Their requests still fit into the pipeline of one connection.
+"""
 
 
 class GroupUse(NamedTuple):
@@ -135,8 +138,11 @@ class GroupScan:
             self._note(f"broker {broker} has too many groups for a quick check; use ktui group list --lag")
             return
         if self.saves_round_trips and len(groups) <= _MAX_GROUPS_READ_WHOLE:
+            by_type = ([one for one in groups if one.type is kind] for kind in GroupType)
             await gather_all(
-                self._read_whole(link, [one for one in groups if one.type is kind]) for kind in GroupType
+                self._read_whole(link, batch)
+                for same in by_type
+                for batch in batches(same, GROUPS_PER_REQUEST)
             )
             return
         found: list[GroupListing] = []
