@@ -8,10 +8,8 @@ import statistics
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial
-from pathlib import Path
 from typing import Final
 
-import confluent_kafka
 import pytest
 
 from ktui import __version__
@@ -43,12 +41,6 @@ LIMIT_FACTOR: Final = 1.25
 """How far a ratio may miss its target before the test fails."""
 
 
-def kcat(*, with_scram: bool) -> list[str]:
-    """Return the command for kcat. Kafka 4 rejects the SCRAM nonce of librdkafka before 2.6.1, so use a newer one."""
-    bundled = Path(confluent_kafka.__file__).parents[1].glob("confluent_kafka.libs/librdkafka*")
-    return ["env", *(f"LD_PRELOAD={library}" for library in bundled if with_scram), str(KCAT)]
-
-
 @dataclass
 class Distant:
     """A cluster behind a delaying proxy, with one bootstrap address for each listener."""
@@ -62,7 +54,7 @@ class Distant:
     def seconds(self, tool: str, row: str, *options: str) -> float:
         """Run a tool's command for a row of the comparison, and check its output."""
         arguments, expected, times = commands_by_row(self.place)[row][tool]
-        program = shlex.join(ktui() if tool == "ktui" else kcat(with_scram=bool(options)))
+        program = shlex.join(ktui() if tool == "ktui" else [str(KCAT)])
         connection = shlex.join(options or ("-b", self.plaintext))
         line = f"{program} {arguments} {connection} <<< record && echo succeeded"
         ran = run(Command(at_once([line]), expected, times))
@@ -76,15 +68,20 @@ class Distant:
         with opened(console, place) as terminal:
             return until_first_row(console, place, terminal)
 
-    def kcat_login(self) -> list[str]:
+    def kcat_with_login_s(self) -> float:
+        """Return the time of `kcat -L` with TLS and PLAIN, plus the one round trip that SCRAM would add.
+
+        Kafka 4 rejects the SCRAM nonce of librdkafka before 2.6.1. Version 2.16 logs in twice, which would favour ktui.
+        """
         settings = {
             "security.protocol": "SASL_SSL",
             "ssl.ca.location": self.cluster.file("authority.pem"),
-            "sasl.mechanism": "SCRAM-SHA-512",
+            "sasl.mechanism": "PLAIN",
             "sasl.username": ADMIN,
             "sasl.password": read_passwords(self.cluster.folder, self.cluster.saved)[ADMIN],
         }
-        return ["-b", self.sasl_ssl, *(f"-X{name}={value}" for name, value in settings.items())]
+        options = (f"-X{name}={value}" for name, value in settings.items())
+        return self.seconds("kcat", "remote_topics", "-b", self.sasl_ssl, *options) + ROUND_TRIP_S
 
 
 @pytest.fixture(scope="module")
@@ -142,6 +139,5 @@ def test_a_command_stays_close_to_kcat(
 
 
 def test_the_first_topic_row_with_tls_and_scram_stays_close_to_kcat(distant: Distant, report: Report) -> None:
-    listing = partial(distant.seconds, "kcat", "remote_topics", *distant.kcat_login())
-    tools: dict[str, Callable[[], float]] = {"ktui": distant.first_row_s, "kcat": listing}
-    compare(report, distant.link, "first topic row with TLS and SCRAM", tools, 1.5)
+    tools: dict[str, Callable[[], float]] = {"ktui": distant.first_row_s, "kcat": distant.kcat_with_login_s}
+    compare(report, distant.link, "first topic row with TLS and SCRAM (kcat: PLAIN + 0.3 s)", tools, 1.5)
