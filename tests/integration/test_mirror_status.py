@@ -7,13 +7,14 @@ import shutil
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewPartitions  # type: ignore[attr-defined]
 
 from ktui.adapters.sandbox.spec import FaultAction, SandboxMode
@@ -160,12 +161,20 @@ def fill_source(source: Real) -> None:
     commit(source, "unrelated", "local", 0)
 
 
+def try_create(real: Real, topic: str) -> bool:
+    """Create a topic, unless ZooKeeper still has it marked for deletion."""
+    with suppress(KafkaException):
+        real.client.create(topic)
+        return True
+    return False
+
+
 def change_source_while_stopped(source: Real) -> None:
     for topic in ("orders", "events"):
         produce_numbers(source, topic, range(1_000, 1_500))
     delete_records(source, "events", 1_200)
     source.client.delete("recreated")
-    source.client.create("recreated")
+    wait_until(partial(try_create, source, "recreated"), SERVER_PATIENCE_S, "the topic is created again")
     produce_numbers(source, "recreated", range(10))
     admin = AdminClient({"bootstrap.servers": source.cluster.bootstrap_servers})
     admin.create_partitions([NewPartitions("empty", 2)])["empty"].result()
