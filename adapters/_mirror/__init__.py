@@ -1,7 +1,9 @@
 """Reads the state that MirrorMaker 2 keeps in its internal topics. Only the default topic names are recognized.
 
-`names.py` recognizes and finds those topics, and `records.py` decodes their records. `logs.py` samples a topic, and
-`followers.py` reads all of it.
+`cluster/_mirror_topics.py` recognizes those topics, and `records/decoding/_mirror_records.py` decodes their records.
+`logs.py` samples a topic, and `followers.py` reads all of it.
+
+`poller.py` watches a live target: `incoming.py` judges its heartbeats, and `standby.py` finds its standby groups.
 
 `check.py` checks the flows between two clusters: `evidence.py` reads their internal topics, `pairing.py` decides which
 flows connect them, `topics.py` and `progress.py` find the lag and losses, and `readiness.py` forecasts a failover.

@@ -7,14 +7,14 @@ from typing import Final
 
 from ktui.adapters._mirror.evidence import EvidenceReader
 from ktui.adapters._mirror.groups import ClusterGroups, read_cluster_groups
-from ktui.adapters._mirror.heartbeats import STOPPED_AFTER_S
+from ktui.adapters._mirror.incoming import STOPPED_AFTER_S
 from ktui.adapters._mirror.model import Flow, MirrorReport
-from ktui.adapters._mirror.names import worker_group_alias
 from ktui.adapters._mirror.pairing import PairedFlow, flows_between, flows_into
 from ktui.adapters._mirror.readiness import FailoverForecast
 from ktui.adapters._mirror.topics import read_progress
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters._topic_diff.unchecked import Unchecked
+from ktui.adapters.cluster._mirror_topics import worker_group_alias
 from ktui.adapters.common.concurrency import gather_pair
 
 _STOPPED_WITHOUT_WORKERS_AFTER_S: Final = 5.0

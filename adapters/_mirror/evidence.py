@@ -11,14 +11,14 @@ from typing import Final, NamedTuple, TypeAlias
 from ktui.adapters._mirror.followers import LatestRecords, LogFollower, SyncedPartition, SyncHistory
 from ktui.adapters._mirror.heartbeats import read_heartbeats
 from ktui.adapters._mirror.logs import read_compacted
-from ktui.adapters._mirror.names import HEARTBEATS_TOPIC, MirrorLog, parse_mirror_topic
-from ktui.adapters._mirror.records import Checkpoint, decode_checkpoint, decode_position
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters._topic_diff.unchecked import Unchecked
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster._mirror_topics import HEARTBEATS_TOPIC, MirrorLog, parse_mirror_topic
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.decoding._mirror_records import Checkpoint, decode_checkpoint, decode_position
 
 Syncs: TypeAlias = Mapping[TopicPartition, SyncedPartition]
 _SAMPLED_RECORDS: Final = 4

@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final, Generic, NamedTuple, Protocol, TypeVar
 
 from ktui.adapters._mirror.offset_map import OffsetMap
-from ktui.adapters._mirror.records import OffsetSync, decode_sync
 from ktui.adapters.client.batches.compiled_reader import RawRecord
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.reader import PartitionReader
@@ -15,6 +14,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.concurrency import gather_all
 from ktui.adapters.common.errors import AdapterError, ProtocolError
+from ktui.adapters.records.decoding._mirror_records import OffsetSync, decode_sync
 from ktui.adapters.records.reading.record_stream import RecordStream
 
 _FETCH_BYTES: Final = 1 << 20

@@ -5,11 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters._mirror.logs import read_compacted
-from ktui.adapters._mirror.records import Heartbeat, decode_heartbeat
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.records.decoding._mirror_records import Heartbeat, decode_heartbeat
 
-STOPPED_AFTER_S: Final = 60.0
-"""The age of the newest copied heartbeat from which a flow counts as stopped. By default, one is due every second."""
 _RECORDS: Final = 50
 
 

@@ -11,15 +11,15 @@ from contextlib import suppress
 from typing import Final, NamedTuple
 
 from ktui.adapters._mirror.evidence import ClusterEvidence, IncomingFlow, Syncs
-from ktui.adapters._mirror.names import (
+from ktui.adapters._topic_diff.side import Side
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.cluster._mirror_topics import (
     HEARTBEATS_TOPIC,
     MirrorLog,
     is_mirror_topic,
     parse_mirror_topic,
     remote_topic,
 )
-from ktui.adapters._topic_diff.side import Side
-from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.concurrency import gather_all, gather_pair
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.model import PartitionOffset

@@ -11,12 +11,12 @@ from typing import Final, NamedTuple
 
 from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
 from ktui.adapters._mirror.model import Readiness, StandbyGroup
-from ktui.adapters._mirror.names import is_mirror_topic, remote_topic
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState
-from ktui.adapters._mirror.records import Checkpoint
 from ktui.adapters._mirror.topics import FlowProgress
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster._mirror_topics import is_mirror_topic, remote_topic
+from ktui.adapters.records.decoding._mirror_records import Checkpoint
 
 _IN_FLIGHT_S: Final = 90.0
 """The age up to which a running flow's lag is normal. By default, MirrorMaker stores its positions once a minute."""

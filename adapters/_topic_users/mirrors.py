@@ -9,19 +9,24 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from ktui.adapters._mirror.names import (
+from ktui.adapters._topic_users.model import Check, Gap, MirrorProgress, Role, TopicUser, UserKind
+from ktui.adapters._topic_users.names import BY_NAME
+from ktui.adapters._topic_users.sources import UserSources
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster._mirror_topics import (
     MirrorLog,
     MirrorTopic,
     is_mirror_topic,
     parse_mirror_topic,
     remote_topic,
 )
-from ktui.adapters._mirror.records import OffsetSync, decode_checkpoint, decode_position, decode_sync
-from ktui.adapters._topic_users.model import Check, Gap, MirrorProgress, Role, TopicUser, UserKind
-from ktui.adapters._topic_users.names import BY_NAME
-from ktui.adapters._topic_users.sources import UserSources
-from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.decoding._mirror_records import (
+    OffsetSync,
+    decode_checkpoint,
+    decode_position,
+    decode_sync,
+)
 
 if TYPE_CHECKING:
     from ktui.adapters._mirror.logs import CompactedLog, LogEntry

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from ktui.adapters._mirror.names import parse_mirror_topic
 from ktui.adapters._topic_users.model import Role, TopicUser, UserKind
+from ktui.adapters.cluster._mirror_topics import parse_mirror_topic
 
 BY_NAME: Final = "the topic's name"
 CHANGELOG: Final = "changelog"

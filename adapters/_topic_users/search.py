@@ -10,20 +10,22 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters._mirror.names import (
-    MirrorLog,
-    candidate_names,
-    find_offset_topics,
-    parse_mirror_topic,
-    worker_group_alias,
-)
 from ktui.adapters._topic_users.groups import GroupScan
 from ktui.adapters._topic_users.mirrors import MirrorScan
 from ktui.adapters._topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
 from ktui.adapters._topic_users.names import guess_owner
 from ktui.adapters._topic_users.sources import TIMED_OUT, UserSources
 from ktui.adapters._topic_users.streams import application_of, group_users
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.timeouts import network_timeout
+from ktui.adapters.client.requests.topic_partitions import _topic_names_with_prefix
+from ktui.adapters.cluster._mirror_topics import (
+    OFFSET_TOPICS_PREFIX,
+    MirrorLog,
+    candidate_names,
+    parse_mirror_topic,
+    worker_group_alias,
+)
 from ktui.adapters.cluster.topic_names import INTERNAL_TOPICS, REMOTE_METADATA_TOPIC
 from ktui.adapters.common.errors import AdapterError, FailureKind, NotSupportedError
 from ktui.adapters.groups._visibility import why_groups_may_be_hidden
@@ -157,7 +159,8 @@ class UserSearch:
         """Return the names that matter for MirrorMaker, without downloading the metadata of every topic."""
         client = self._sources.client
         try:
-            names = await find_offset_topics(client)
+            send = partial(_topic_names_with_prefix, prefix=OFFSET_TOPICS_PREFIX)
+            names = await client.on_any_broker(ApiKey.DESCRIBE_TOPIC_PARTITIONS, send)
             aliases = {internal.alias for internal in map(parse_mirror_topic, names) if internal}
         except NotSupportedError:
             await self.groups.is_done.wait()

@@ -6,6 +6,7 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from enum import StrEnum
 from typing import Final
 
+from ktui.adapters._mirror.incoming import MIRROR_FLOWS
 from ktui.adapters.alerts.model import BLIND, Sighting
 from ktui.adapters.cluster.disks import growth, reassignment_progress
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, PartitionHealth
@@ -50,6 +51,7 @@ PENDING_PERIODS_S: Final[Mapping[ProblemKind, float]] = {
     ProblemKind.HANGING_TRANSACTION: 60,
     ProblemKind.LATE_TRANSACTION: 60,
     ProblemKind.SLOW_BROKER: 60,
+    ProblemKind.MIRROR_STOPPED: 60,
     ProblemKind.BROKER_NOT_RESPONDING: 300,
     ProblemKind.BROKER_CATCHING_UP: 300,
     ProblemKind.UNDER_REPLICATED: 300,
@@ -126,6 +128,7 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     ProblemKind.BROKER_FLAPPING: _flapping.WINDOW_S,
     ProblemKind.THROTTLE_LEFT: _MARGIN_S,
     ProblemKind.SLOW_BROKER: _MARGIN_S,
+    ProblemKind.MIRROR_STOPPED: _MARGIN_S,
     ProblemKind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
     ProblemKind.CERTIFICATE_ENDS: _MARGIN_S,
 }
@@ -265,6 +268,8 @@ def is_confirmed_recovered(
         return all(
             picture.latency.has_recovered(each.id) for each in snapshot.brokers if str(each.id) == subject
         )
+    if kind == ProblemKind.MIRROR_STOPPED:
+        return {MIRROR_FLOWS, "topics"}.isdisjoint(not_known)
     if kind == ProblemKind.NO_CONTROLLER:
         return snapshot.controller is not None
     if kind == ProblemKind.CONTROLLER_MISSING:
@@ -321,6 +326,8 @@ def _has_group_recovered(name: str, groups: GroupsSnapshot, watched_s: float) ->
         return groups.is_listed and not groups.stale_coordinators
     if detail is None or detail.parts is None or groups.is_stale(listed):
         return False
+    if detail.standby_of is not None:
+        return True
     if detail.status is LagStatus.OK:
         return has_age(detail) or not detail.lag  # Otherwise it may still be an hour behind.
     if (listed.state if detail.seen is None else detail.seen.state) in EMPTY_STATES:

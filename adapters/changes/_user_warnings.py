@@ -6,7 +6,6 @@ import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters._mirror.names import MirrorLog
 from ktui.adapters._topic_users.model import Check, Gap, Role, TopicUser, TopicUsers, UserKind
 from ktui.adapters._topic_users.names import CHANGELOG, REPARTITION
 from ktui.adapters._topic_users.search import UserSearch
@@ -15,6 +14,7 @@ from ktui.adapters.changes._user_sources import user_sources
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import _optional_timeout_s
 from ktui.adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.cluster._mirror_topics import MirrorLog
 from ktui.adapters.common.formats import counted, first_few, plural
 from ktui.adapters.parsing.timestamps import iso_utc
 

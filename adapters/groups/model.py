@@ -323,6 +323,8 @@ class GroupDetail:
     """The topics that its members were last seen to read, or else those of its last commits. None if unknown."""
     stopped_at: float | None = None
     """The last activity in the commit log, for a group that was never seen with members."""
+    standby_of: str | None = None
+    """The alias of the cluster from which MirrorMaker syncs the offsets, if no consumers are expected here."""
     lag: int | None = field(init=False)
     """The total lag, or None if nothing was committed or any partition's lag is unknown or beyond the end."""
     lost: int | None = field(init=False)

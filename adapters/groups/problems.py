@@ -185,7 +185,7 @@ def _assessments(
 
 def _can_skip(detail: GroupDetail) -> bool:
     """Return whether the group needs no assessment because it appears healthy or has no data."""
-    if detail.read_at is None or not detail.parts:
+    if detail.read_at is None or not detail.parts or detail.standby_of is not None:
         return True
     return appears_healthy(detail) and not detail.lost and not is_far_behind(detail)
 

@@ -182,6 +182,14 @@ class LiveCluster(Generic[Maker]):
 
         return LatencyPoller(self.poll.state, self.pictures.snapshot, self.poll.enable_metrics())
 
+    async def _watch_flows(self) -> None:
+        from ktui.adapters._mirror.poller import FlowPoller
+        from ktui.adapters.client.client import KafkaClient
+
+        client = KafkaClient(self.pool, timeout_s=self.target.timeout_s)
+        poller = FlowPoller(client, self.pictures.snapshot, lambda: self.groups.view)
+        await poller.run(self.pictures._take_flows, self.poll.state.must_wait_s)
+
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[InstanceId, float] | None:
         """Read when each connector and task entered its current state, or return None until the topics are loaded."""
         from ktui.adapters.connectors.status_log import read_state_times
@@ -190,7 +198,7 @@ class LiveCluster(Generic[Maker]):
         return await read_state_times(self.pool, snapshot.topics, connectors) if snapshot.is_loaded else None
 
     async def run(self, *, with_groups: bool = False, with_connectors: bool = False) -> None:
-        """Run all sources until cancelled, and restart those that fail. `with_groups` adds transactions and latency."""
+        """Run all sources until cancelled, and restart those that fail. `with_groups` adds the other checks."""
         async with asyncio.TaskGroup() as tasks:
             for source in self.sources:
                 tasks.create_task(_run_source(self, source), name=f"source {source.name}")
@@ -200,6 +208,7 @@ class LiveCluster(Generic[Maker]):
                 tasks.create_task(watch, name="transactions")
                 measure = partial(self._create_latency_poller().run, self.pictures.take_latency)
                 tasks.create_task(supervise_watch("latency", measure, self.pictures), name="latency")
+                tasks.create_task(supervise_watch("mirror", self._watch_flows, self.pictures), name="mirror")
             if with_connectors and self.connectors is not None:
                 watch = supervise_watch("connectors", self.connectors.run, self.pictures)
                 tasks.create_task(watch, name="connectors")

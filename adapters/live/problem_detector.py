@@ -7,6 +7,7 @@ from math import inf
 from operator import is_
 from typing import Final
 
+from ktui.adapters._mirror.incoming import MIRROR_FLOWS, NO_FLOWS
 from ktui.adapters.cluster.model import (
     MIN_ISR,
     NO_ZOOKEEPER,
@@ -92,6 +93,7 @@ class ProblemDetector:
         """The limits that the user has set."""
         self.unclean = UncleanProblems()
         self.slow_brokers: tuple[SlowBroker, ...] = ()
+        self._flows = NO_FLOWS
         self._screen = screen or ScreenPriority()
         self._tracker = ProblemTracker()
         self._catching_up = CatchUpProblems()
@@ -118,7 +120,7 @@ class ProblemDetector:
 
         `now` is in seconds since the epoch.
         """
-        inputs = (snapshot, groups, connectors, transactions, self.slow_brokers)
+        inputs = (snapshot, groups, connectors, transactions, self.slow_brokers, self._flows)
         is_same = len(self._last_inputs) == len(inputs) and all(map(is_, self._last_inputs, inputs))
         if is_same and now < self.changes_at:
             return self._tracker.view
@@ -133,6 +135,7 @@ class ProblemDetector:
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
         found += connector_problems.connector_problems(connectors, now)
         found += check_slow_brokers(self.slow_brokers, snapshot)
+        found += self._flows.problems()
         found = self._disks.add_to(found, snapshot, now, self.unclean.keep_s)
         found = self._flapping.add_to(found, snapshot, now)
         expiries = (self.unclean.changes_at, self._disks.changes_at, self._flapping.changes_at)
@@ -143,6 +146,7 @@ class ProblemDetector:
         gaps += () if self._groups.is_known else ("groups",)
         gaps += () if connector_problems.are_connectors_known(connectors) else ("connectors",)
         gaps += (TRANSACTIONS,) if transactions.keeps_failing else ()
+        gaps += () if self._flows.is_known(self.limits) else (MIRROR_FLOWS,)
         return self._tracker.take(self.limits.filter_problems(found, now), gaps, now)
 
     def _check_snapshot(self, snapshot: ClusterSnapshot, now: float) -> None:

@@ -15,6 +15,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.live.snapshot_reducer import SnapshotReducer
 
 if TYPE_CHECKING:
+    from ktui.adapters._mirror.incoming import IncomingFlows
     from ktui.adapters.connectors.model import ConnectorsSnapshot
     from ktui.adapters.groups.snapshot import GroupsSnapshot
     from ktui.adapters.latency.model import LatencySnapshot
@@ -84,6 +85,9 @@ class SnapshotPublisher:
 
     def take_latency(self, view: LatencySnapshot) -> None:
         """Ignore latency, which is not part of a snapshot."""
+
+    def _take_flows(self, view: IncomingFlows) -> None:
+        """Ignore MirrorMaker's flows, which are not part of a snapshot."""
 
     def run_with_reducer(self, work: Callable[[], None]) -> None:
         """Run a short function that needs exclusive access to the reducer."""

@@ -16,6 +16,8 @@ from functools import partial
 from math import inf
 from typing import Final, Protocol
 
+from ktui.adapters._mirror.incoming import NO_FLOWS, IncomingFlows
+from ktui.adapters._mirror.standby import StandbyMarker
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, Stamp
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common import daemon_thread
@@ -65,6 +67,7 @@ class ClusterState:
     """All current problems, derived from the other parts."""
     transactions: TransactionsSnapshot = NOT_SCANNED
     latency: LatencySnapshot = NOT_MEASURED
+    flows: IncomingFlows = NO_FLOWS
 
     def is_same(self, other: ClusterState) -> bool:
         """Return whether every part is the same object in both states."""
@@ -77,6 +80,7 @@ class ClusterState:
             and self.problems is other.problems
             and self.transactions is other.transactions
             and self.latency is other.latency
+            and self.flows is other.flows
         )
 
     def is_only_later(self, before: ClusterState) -> bool:
@@ -119,6 +123,7 @@ class _PendingUpdates:
     transactions: TransactionsSnapshot
     seen_at: float
     latency: LatencySnapshot
+    flows: IncomingFlows
 
 
 @method_aliases(between_pictures="run_with_reducer", stop_telling="remove_listener")
@@ -148,6 +153,7 @@ class StatePublisher(SnapshotPublisher):
         self._connectors = self.picture.connectors
         self._transactions, self._waiting_groups = self.picture.transactions, WaitingGroups()
         self._latency = self.picture.latency
+        self._flows, self._standby = self.picture.flows, StandbyMarker()
         self._uses_worker_thread = is_beside
         self._is_building = False
         """Whether the worker thread is building a state. Only that thread may use the reducer until it finishes."""
@@ -198,6 +204,10 @@ class StatePublisher(SnapshotPublisher):
     def take_latency(self, view: LatencySnapshot) -> None:
         """Store the brokers' latency and schedule a new cluster state."""
         self._latency = view
+        self._schedule_update()
+
+    def _take_flows(self, view: IncomingFlows) -> None:
+        self._flows = view
         self._schedule_update()
 
     def run_with_reducer(self, work: Callable[[], None]) -> None:
@@ -262,6 +272,7 @@ class StatePublisher(SnapshotPublisher):
             self._transactions,
             time.time(),
             self._latency,
+            self._flows,
         )
 
     @freeze_allocations(least=CONSOLE_MIN_OBJECTS_TO_FREEZE)
@@ -284,12 +295,13 @@ class StatePublisher(SnapshotPublisher):
             log.exception("failed to apply metadata updates")
             is_complete = False
         snapshot, timeline = reducer.snapshot, reducer.timeline.view
-        transactions = updates.transactions
-        self.problems.slow_brokers = updates.latency.slow_brokers
+        groups, transactions = updates.groups, updates.transactions
+        self.problems.slow_brokers, self.problems._flows = updates.latency.slow_brokers, updates.flows
         try:
-            transactions = self._waiting_groups.attach(transactions, updates.groups, snapshot)
+            groups = self._standby.mark(groups, updates.flows.checkpointed)
+            transactions = self._waiting_groups.attach(transactions, groups, snapshot)
             problems = self.problems.check(
-                snapshot, updates.groups, updates.connectors, transactions, now=updates.seen_at
+                snapshot, groups, updates.connectors, transactions, now=updates.seen_at
             )
         except Exception:
             log.exception("failed to check for problems")
@@ -297,12 +309,13 @@ class StatePublisher(SnapshotPublisher):
         picture = ClusterState(
             snapshot,
             updates.rates,
-            updates.groups,
+            groups,
             timeline,
             updates.connectors,
             problems,
             transactions,
             updates.latency,
+            updates.flows,
         )
         return before if picture.is_same(before) else precompute_totals(picture), is_complete
 

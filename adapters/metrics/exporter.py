@@ -18,6 +18,7 @@ from ktui.adapters.groups.schedule import next_cycle_at
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 from ktui.adapters.live.connect import LiveCluster
 from ktui.adapters.live.state_publisher import ClusterState
+from ktui.adapters.metrics._mirrors import write_flows
 from ktui.adapters.metrics.groups import write_groups
 from ktui.adapters.metrics.offset_poller import STALE_GRACE_S, OffsetRangePoller
 from ktui.adapters.metrics.text import (
@@ -182,6 +183,7 @@ def build_metrics_page(
     write_brokers(writer, snapshot)
     write_topics(writer, snapshot, ranges)
     write_groups(writer, picture.groups, snapshot.topics, ranges.starts, read_after)
+    write_flows(writer, picture.flows)
     return writer.page()
 
 

@@ -50,6 +50,7 @@ class ProblemKind(StrEnum):
     BROKER_CATCHING_UP = "broker-catching-up"
     UNDER_REPLICATED = "under-replicated"
     SLOW_BROKER = "slow-broker"
+    MIRROR_STOPPED = "mirror-stopped"
     GROUP_BEHIND = "group-behind"
     LATE_TRANSACTION = "late-transaction"
     OPEN_TRANSACTION = "open-transaction"
@@ -206,6 +207,8 @@ class SuggestedAction(StrEnum):
     """Remove the voter with the old directory ID, then add the node again, with `ktui quorum`."""
     ADD_VOTER = "add-voter"
     """Run `ktui quorum add`."""
+    CHECK_MIRROR = "check-mirror"
+    """Run `ktui mirror status`."""
 
 
 @method_aliases(colours="affects_health")

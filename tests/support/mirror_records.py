@@ -15,10 +15,10 @@ def sync_record(topic: str, partition: int, upstream: int, downstream: int) -> t
 
 
 def checkpoint_record(
-    group: str, topic: str, partition: int, upstream: int, downstream: int
+    group: str, topic: str, partition: int, upstream: int, downstream: int, metadata: str = ""
 ) -> tuple[bytes, bytes]:
     key = _string(group) + _string(topic) + struct.pack(">i", partition)
-    return key, struct.pack(">hqq", 0, upstream, downstream) + _string("")
+    return key, struct.pack(">hqq", 0, upstream, downstream) + _string(metadata)
 
 
 def heartbeat_record(source: str, target: str, timestamp_ms: int) -> tuple[bytes, bytes]:

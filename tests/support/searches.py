@@ -24,12 +24,13 @@ async def search(
     target: ConnectionConfig | None = None,
     *,
     all_partitions: bool = False,
+    topic: str = "orders",
 ) -> TailContext:
     """Scan the records in batches of four, and return the tail's state."""
-    spec = TailSpec("orders", formats=formats, reads_all_partitions=all_partitions)
+    spec = TailSpec(topic, formats=formats, reads_all_partitions=all_partitions)
     run = TailContext(spec, RecordBuffer(1 << 26, None))
     adapt = make_filter_adapter(registry_for(target or ConnectionConfig()), run, target)
-    run.spec = TailSpec("orders", filter=adapt(parse_filter(text, 0)), formats=formats)
+    run.spec = TailSpec(topic, filter=adapt(parse_filter(text, 0)), formats=formats)
     made = [Made(each.offset, 1, each.key, each.value, list(each.headers)) for each in records]
     for step in scan(job(b"".join(batch(made[at : at + 4]) for at in range(0, len(made), 4))), run):
         if step.missing is not None:

@@ -90,7 +90,8 @@ def is_behind(detail: GroupDetail) -> bool:
 
     Every count of lagging groups uses this definition.
     """
-    return detail.status not in (None, LagStatus.OK) or is_late(detail) or bool(detail.lost)
+    is_lagging = detail.standby_of is None and is_late(detail)
+    return detail.status not in (None, LagStatus.OK) or is_lagging or bool(detail.lost)
 
 
 def is_keeping_up(detail: GroupDetail) -> bool:
@@ -174,6 +175,8 @@ def status_cell(seen: GroupDetail | GroupPartition | None, *, is_empty: bool = F
         return TextRun("", Tone.MUTED)
     if status is None:
         return TextRun(LATE, Tone.WARN) if is_late(seen) else TextRun(READING, Tone.MUTED)
+    if status is LagStatus.OK and isinstance(seen, GroupDetail) and seen.standby_of and not seen.lost:
+        return TextRun("standby", Tone.MUTED)
     if status is LagStatus.OK and is_late(seen):
         return TextRun(CATCHES_UP if _is_catching_up(seen) else LATE, Tone.NORMAL)
     if status is LagStatus.OK:

@@ -168,6 +168,9 @@ _TITLES: Final[Mapping[ProblemKind, Callable[[Problem], str]]] = {
     ProblemKind.BROKER_CATCHING_UP: _broker_title("is catching up"),
     ProblemKind.BROKER_NOT_RESPONDING: _broker_title("is not responding"),
     ProblemKind.SLOW_BROKER: _broker_title("is slow"),
+    ProblemKind.MIRROR_STOPPED: lambda problem: (
+        f"mirroring from {safe(problem.about.place or '')} has stopped"
+    ),
     ProblemKind.PARTITIONS_OFFLINE: _topic_title("is offline", "more topics are offline"),
     ProblemKind.UNDER_MIN_ISR: _topic_title("is under min ISR", "more topics are under min ISR"),
     ProblemKind.UNDER_REPLICATED: _topic_title("is under-replicated", "more topics are under-replicated"),
@@ -321,6 +324,8 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep("abort", "abort-transaction")
         case SuggestedAction.CHECK_UPGRADE:
             return NextStep("check upgrade", "open")
+        case SuggestedAction.CHECK_MIRROR:
+            return NextStep("check MirrorMaker", "open")
         case SuggestedAction.ADD_BROKERS:
             return NextStep("add brokers or lower the RF")
         case SuggestedAction.AUTHENTICATE:
@@ -437,5 +442,7 @@ def _cli_arguments(problem: Problem) -> Sequence[str]:
             return ("transaction", "list", *(() if about.topic is None else ("--topic", about.topic)))
         case SuggestedAction.CHECK_UPGRADE:
             return ("upgrade", "check")
+        case SuggestedAction.CHECK_MIRROR:
+            return ("mirror", "status")
         case _:
             return ()

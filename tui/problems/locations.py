@@ -28,6 +28,8 @@ def problem_location(problem: Problem) -> Location:
     about = problem.about
     if problem.kind in _BY_KIND:
         return Location(_BY_KIND[problem.kind])
+    if problem.kind is ProblemKind.MIRROR_STOPPED:
+        return Location("mirror")
     if problem.kind is ProblemKind.SLOW_BROKER:
         return Location(ScreenName.LATENCY, about.broker)
     if problem.kind in TRANSACTION_KINDS:

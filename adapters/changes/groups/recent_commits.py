@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from ktui.adapters._mirror.names import MirrorLog
 from ktui.adapters._topic_users.mirrors import GroupCheckpoints
 from ktui.adapters._topic_users.model import Check
 from ktui.adapters._topic_users.search import UserSearch
@@ -14,6 +13,7 @@ from ktui.adapters.changes._user_warnings import gap_warnings
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import CurrentGroup
 from ktui.adapters.changes.optional_reads import UNKNOWN, Unknown, _optional_timeout_s, best_effort
+from ktui.adapters.cluster._mirror_topics import MirrorLog
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.groups.history.model import GroupLog

@@ -24,7 +24,7 @@ from ktui.adapters.records.decoding.command import DecoderCommandError, DecoderP
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.connect_json import unwrap_envelope
 from ktui.adapters.records.decoding.formats import MAX_WHOLE_BYTES, needs_format, read_format, read_scalar
-from ktui.adapters.records.decoding.internal_json import DECODED_INTERNAL_TOPICS, read_internal_record
+from ktui.adapters.records.decoding.internal_json import _may_have_internal_records, read_internal_record
 from ktui.adapters.records.decoding.plain import decode_prefix, read_plain
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema, SubjectSchemaId
 from ktui.adapters.records.decoding.schemas import SchemaId, SchemaRegistry, UnavailableSchema
@@ -179,7 +179,7 @@ class Decoder:
         """
         if self._registry is not None and self._registry.may_have_schema(topic):
             return False
-        return topic not in DECODED_INTERNAL_TOPICS and not self.is_masked(topic, RecordPart.VALUE, headers)
+        return not _may_have_internal_records(topic) and not self.is_masked(topic, RecordPart.VALUE, headers)
 
     def shows_stored_json(self, topic: str) -> bool:
         """Return whether JSON values without an envelope are displayed as stored, whatever their headers are."""

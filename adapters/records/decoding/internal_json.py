@@ -1,15 +1,18 @@
-"""Rendering of `__consumer_offsets` and `__transaction_state` records as JSON."""
+"""Rendering of the records of `__consumer_offsets`, `__transaction_state` and MirrorMaker's binary topics as JSON."""
 
 from __future__ import annotations
 
 import json
 from base64 import b64encode, urlsafe_b64encode
+from functools import lru_cache
 from typing import Any, Final
 from uuid import UUID
 
+from ktui.adapters.cluster._mirror_topics import HEARTBEATS_TOPIC, MirrorLog, parse_mirror_topic
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
 from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.records.decoding._mirror_records import decode_checkpoint, decode_heartbeat, decode_sync
 from ktui.adapters.records.decoding.internal_records import (
     Fields,
     read_embedded,
@@ -25,6 +28,13 @@ _STATUSES: Final = (
     "PrepareEpochFence",
 )  # fmt: skip
 """The transaction state names, indexed by their IDs in `TransactionState.java`."""
+_OFFSETS: Final = ("upstreamOffset", "downstreamOffset")
+_MIRROR_FORMATS: Final = {
+    MirrorLog.SYNCS: (decode_sync, ("topic", "partition"), _OFFSETS),
+    MirrorLog.CHECKPOINTS: (decode_checkpoint, ("group", "topic", "partition"), (*_OFFSETS, "metadata")),
+    MirrorLog.HEARTBEATS: (decode_heartbeat, ("sourceClusterAlias", "targetClusterAlias"), ("timestamp",)),
+}
+"""The decoder of each kind of topic, and the names of the fields in its keys and its values."""
 
 
 def read_internal_record(record: Record, part: RecordPart) -> DecodedText | None:
@@ -33,8 +43,11 @@ def read_internal_record(record: Record, part: RecordPart) -> DecodedText | None
     Returns None for other topics, and for records that are truncated, malformed or of an unknown type.
     """
     data = record.key if part is RecordPart.KEY else record.value
-    if record.topic not in DECODED_INTERNAL_TOPICS or record.key is None or data is None or record.cut:
+    if record.key is None or data is None or record.cut:
         return None
+    if record.topic not in DECODED_INTERNAL_TOPICS:
+        log = _binary_mirror_log(record.topic)
+        return None if log is None else _read_mirror_record(log, record.key, record.value or b"", part)
     try:
         key = read_key(record.topic, record.key)
         if key is None:
@@ -47,11 +60,33 @@ def read_internal_record(record: Record, part: RecordPart) -> DecodedText | None
         )
     except ProtocolError:
         return None
-    return DecodedText(
-        json.dumps(fields, ensure_ascii=False, default=_json_default, separators=(",", ":")),
-        TextForm.KAFKA,
-        schema=kind.name,
-    )
+    return _as_json(fields, kind.name)
+
+
+def _may_have_internal_records(topic: str) -> bool:
+    """Return whether `read_internal_record` applies. An application's topic can have a name like `heartbeats` too."""
+    return topic in DECODED_INTERNAL_TOPICS or _binary_mirror_log(topic) is not None
+
+
+@lru_cache(maxsize=256)
+def _binary_mirror_log(topic: str) -> MirrorLog | None:
+    internal = parse_mirror_topic(topic)
+    log = MirrorLog.HEARTBEATS if topic == HEARTBEATS_TOPIC else internal and internal.log
+    return log if log in _MIRROR_FORMATS else None
+
+
+def _read_mirror_record(log: MirrorLog, key: bytes, value: bytes, part: RecordPart) -> DecodedText | None:
+    decode, key_names, value_names = _MIRROR_FORMATS[log]
+    if (decoded := decode(key, value)) is None:
+        return None
+    fields = dict(zip((*key_names, *value_names), decoded, strict=True))
+    names = key_names if part is RecordPart.KEY else value_names
+    return _as_json({name: fields[name] for name in names}, type(decoded).__name__)
+
+
+def _as_json(fields: Fields, schema: str) -> DecodedText:
+    text = json.dumps(fields, ensure_ascii=False, default=_json_default, separators=(",", ":"))
+    return DecodedText(text, TextForm.KAFKA, schema=schema)
 
 
 def _expand_fields(fields: Fields) -> Fields:

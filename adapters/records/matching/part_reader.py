@@ -14,7 +14,7 @@ from ktui.adapters.parsing.json_fields import EvaluationPendingError
 from ktui.adapters.records.decoding.command_reader import CommandReader
 from ktui.adapters.records.decoding.connect_json import unwrap_envelope
 from ktui.adapters.records.decoding.formats import is_text, needs_format, read_format
-from ktui.adapters.records.decoding.internal_json import DECODED_INTERNAL_TOPICS, read_internal_record
+from ktui.adapters.records.decoding.internal_json import _may_have_internal_records, read_internal_record
 from ktui.adapters.records.filters.conditions import ReadText, RecordContents
 from ktui.adapters.records.matching.advice import describe_data, suggest_format
 from ktui.adapters.records.record import Record, TimestampType
@@ -43,7 +43,7 @@ class PartReader:
         self.envelope: str | None = None
         """The JSON of the last record's Connect envelope, if it had one."""
         self._topic, self._commands, self._schema = topic, commands, schema
-        self._is_internal = form is DataFormat.AUTO and topic in DECODED_INTERNAL_TOPICS
+        self._is_internal = form is DataFormat.AUTO and _may_have_internal_records(topic)
         self._last: tuple[RecordContents | None, DecodedText | None] = (None, None)
 
     def data(self, record: RecordContents) -> bytes | None:
@@ -91,7 +91,8 @@ class PartReader:
             return None if reading and not reading.is_json and reading.text.encode() == data else reading
         if self._is_internal:
             whole = Record(self._topic, 0, 0, -1, TimestampType.NONE, record.key, record.value)
-            return read_internal_record(whole, self.part)
+            if (internal := read_internal_record(whole, self.part)) is not None:
+                return internal
         if self._schema is not None and (text := self._schema(data, record.headers)) is not None:
             return DecodedText(text, TextForm.AVRO)
         reading = read_format(data, self.form, self.part)

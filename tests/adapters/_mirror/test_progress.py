@@ -14,9 +14,9 @@ from ktui.adapters._mirror.model import Readiness
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState, count_lost
 from ktui.adapters._mirror.readiness import FailoverForecast, count_overlap
-from ktui.adapters._mirror.records import Checkpoint
 from ktui.adapters._mirror.topics import Backlog, FlowProgress
 from ktui.adapters.client.types import OffsetRange
+from ktui.adapters.records.decoding._mirror_records import Checkpoint
 from tests.support.mirror_records import sync_record
 
 KEY = ("t", 0)

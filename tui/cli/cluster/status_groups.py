@@ -8,6 +8,7 @@ import time
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.groups.health import stopped_before_monitoring
 from ktui.adapters.groups.history.commit_patterns import MAX_STOPPED_GROUPS, CommitPatternReader
 from ktui.adapters.groups.model import GroupDetail, LagStatus
@@ -38,6 +39,8 @@ async def check_groups(
 
     This takes `seconds` if any group is lagging, and a few more to find when stopped groups were last active.
     """
+    from ktui.adapters._mirror.checkpoints import mark_standby_groups
+
     habits = CommitPatternReader(cluster.pool, lambda: snapshot)
     reader = GroupReader(cluster.pool, snapshot, timeout_s=cluster.target.timeout_s, read_habits=habits)
     by_name = await reader.list_all()
@@ -50,11 +53,12 @@ async def check_groups(
         is_due = detail.stopped_at is None and time.monotonic() < deadline
         if is_due and (active := (await habits(detail.name)).last_active) is not None:
             details[detail.name] = replace(detail, stopped_at=active.at, assigned_topics=active.topics)
+    client = KafkaClient(cluster.pool, timeout_s=cluster.target.timeout_s)
     return GroupsSnapshot(
         is_listed=not reader.faults,
         listed=tuple(by_name.values()),
         by_name=by_name,
-        details=details,
+        details=await mark_standby_groups(client, snapshot.topics, by_name, details),
         faults=reader.faults,
         watched_s=seconds,
     )

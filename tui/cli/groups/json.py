@@ -51,6 +51,7 @@ def _group_summary(group: GroupListing, detail: GroupDetail | None) -> Json:
         "trend_per_s": None if detail is None else _round_optional(detail.trend),
         "catch_up_s": None if detail is None else _round_optional(detail.catch_up_s),
         "status": None if detail is None or detail.status is None else detail.status.value,
+        "standby_of": None if detail is None else detail.standby_of,
         "reason": None if detail is None else detail.reason,
     }
 

@@ -68,11 +68,15 @@ async def _fetch_groups_with_lag(
     pool: LinkPool, snapshot: ClusterSnapshot, timeout_s: float
 ) -> tuple[list[GroupListing], Mapping[str, GroupDetail], Sequence[ReadFailure]]:
     """Return all groups, their details including lag, and the read failures."""
+    from ktui.adapters._mirror.checkpoints import mark_standby_groups
+    from ktui.adapters.client.client import KafkaClient
     from ktui.adapters.groups.oneshot import GroupReader
 
     reader = GroupReader(pool, snapshot, timeout_s=timeout_s)
     groups = await _fetch_groups(reader)
-    return groups, await reader.details(groups), reader.faults
+    client, names = KafkaClient(pool, timeout_s=timeout_s), [group.name for group in groups]
+    details = await mark_standby_groups(client, snapshot.topics, names, await reader.details(groups))
+    return groups, details, reader.faults
 
 
 def require_response(faults: Sequence[ReadFailure], groups: Sequence[object]) -> None:

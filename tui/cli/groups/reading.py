@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ktui.adapters._mirror.checkpoints import mark_standby_groups
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.availability import OFFLINE_FAILURE_KEY, Availability
@@ -51,6 +53,8 @@ async def describe_groups(
             [fault for fault in reader.faults if (fault.what, fault.where) != OFFLINE_FAILURE_KEY], groups
         )
         details = await reader.details(groups, over_s=over_s)
+        client = KafkaClient(cluster.pool, timeout_s=target.timeout_s)
+        details = await mark_standby_groups(client, snapshot.topics, known, details)
         settings = {} if as_json else await reader.settings_of(details.values())
         reason = None if known else no_groups_reason(await cluster.with_internal_topics(snapshot))
     if as_json:

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from ktui.adapters._mirror.check import MirrorCheck
 from ktui.adapters._mirror.model import MirrorReport
-from ktui.adapters._mirror.names import parse_mirror_topic
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster._mirror_topics import parse_mirror_topic
 from ktui.adapters.common.errors import AdapterError, AuthenticationError, ConfigError
 from ktui.adapters.live._sides import open_side
 from ktui.tui.profiles.config import Config, read_config

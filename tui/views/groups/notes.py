@@ -122,6 +122,13 @@ def lag_advice(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterato
     """
     diagnose_key = key_text(BY_NAME["why-here"], keymap or {})
     match detail.status:
+        case LagStatus.OK if detail.standby_of is not None:
+            yield (
+                TextRun(
+                    f"MirrorMaker syncs this group's offsets from {safe(detail.standby_of)}.", Tone.MUTED
+                ),
+            )
+            return
         case LagStatus.STALLED:
             parts = detail.parts or ()
             stuck = sum(part.status is LagStatus.STALLED for part in parts)

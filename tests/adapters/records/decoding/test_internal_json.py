@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import json
 import random
 import struct
@@ -9,10 +10,12 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.common.data_formats import AUTO_FORMATS
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record, TimestampType
+from tests.support.searches import offsets, search
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
 COMMIT_KEY = b"\0\1\0\1g\0\1t\0\0\0\7"
@@ -92,3 +95,47 @@ def test_a_mask_holds_for_fields_of_such_records() -> None:
     reading = Decoder(masks=Masks((rule,))).read_part(record(COMMIT_KEY, value), RecordPart.VALUE)
     assert "secret" not in reading.text
     assert '"offset":42' in reading.text
+
+
+@pytest.mark.parametrize(
+    ("topic", "key", "value", "key_fields", "value_fields"),
+    [
+        (
+            "mm2-offset-syncs.b.internal",
+            "0006 6f7264657273 00000000",
+            "0000000000000065 0000000000000064",
+            {"topic": "orders", "partition": 0},
+            {"upstreamOffset": 101, "downstreamOffset": 100},
+        ),
+        (
+            "a.checkpoints.internal",
+            "0004 646f6e65 0008 612e6f7264657273 00000000",
+            "0000 00000000000003e8 00000000000003e7 0001 6d",
+            {"group": "done", "topic": "a.orders", "partition": 0},
+            {"upstreamOffset": 1000, "downstreamOffset": 999, "metadata": "m"},
+        ),
+        *(
+            (
+                topic,
+                "0001 62 0001 61",
+                "0000 000001a2baf00b1e",
+                {"sourceClusterAlias": "b", "targetClusterAlias": "a"},
+                {"timestamp": 0x1A2BAF00B1E},
+            )
+            for topic in ("heartbeats", "a.heartbeats")
+        ),
+    ],
+)
+async def test_mirror_maker_records_are_decoded_and_searchable(topic, key, value, key_fields, value_fields):
+    stored = record(bytes.fromhex(key), bytes.fromhex(value), topic)
+    decoded = [
+        json.loads(Decoder().read_part(stored, part).text) for part in (RecordPart.KEY, RecordPart.VALUE)
+    ]
+    assert decoded == [key_fields, value_fields]
+    name, expected = next(iter(value_fields.items()))
+    assert offsets(await search(f".{name} = {expected}", [stored], AUTO_FORMATS, topic=topic)) == [5]
+
+
+async def test_an_application_topic_named_heartbeats_keeps_its_own_format():
+    stored = record(b"node-1", gzip.compress(b'{"load": 3}'), "heartbeats")
+    assert offsets(await search(".load = 3", [stored], AUTO_FORMATS, topic="heartbeats")) == [5]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters._mirror.records import (
+from ktui.adapters.records.decoding._mirror_records import (
     Checkpoint,
     Heartbeat,
     OffsetSync,

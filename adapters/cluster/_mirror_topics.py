@@ -1,16 +1,13 @@
-"""The names of MirrorMaker's internal topics, and how to find them without listing a large cluster's topics."""
+"""The names of MirrorMaker's internal topics and worker groups."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator
 from enum import StrEnum
-from functools import partial
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.requests.topic_partitions import _topic_names_with_prefix
+from ktui.adapters.cluster.topics import TopicMap
 
 
 class MirrorLog(StrEnum):
@@ -35,7 +32,8 @@ _AFFIXES: Final = {
     MirrorLog.HEARTBEATS: ("", ".heartbeats"),
 }
 HEARTBEATS_TOPIC: Final = "heartbeats"
-_OFFSET_TOPICS_PREFIX: Final = "mm2-offset"
+OFFSET_TOPICS_PREFIX: Final = "mm2-offset"
+"""The start of the names of the topics with offset syncs or positions."""
 _WORKER_GROUP: Final = re.compile(r"(.+)-mm2")
 
 
@@ -73,6 +71,26 @@ def is_mirror_topic(name: str) -> bool:
     return name == HEARTBEATS_TOPIC or parse_mirror_topic(name) is not None
 
 
+def aliases_of(topics: TopicMap, log: MirrorLog) -> list[str]:
+    """Return the aliases that have an internal topic of this kind."""
+    suffix = _AFFIXES[log][1]
+    names = (name for chunk in topics.chunks for name in chunk.names if name.endswith(suffix))
+    return [topic.alias for topic in map(parse_mirror_topic, names) if topic and topic.log is log]
+
+
+def heartbeat_sources(topics: TopicMap) -> list[str]:
+    """Return the aliases whose heartbeats are copied here in one hop.
+
+    An application may name a topic `app.heartbeats` too, so another of MirrorMaker's topics must have the same alias.
+    """
+    return [
+        alias
+        for alias in aliases_of(topics, MirrorLog.HEARTBEATS)
+        if "." not in alias
+        and sum(topics.get(MirrorTopic(log, alias).name) is not None for log in MirrorLog) > 1
+    ]
+
+
 def worker_group_alias(group: str) -> str | None:
     """Return the source's alias if a Connect group is named like that of a dedicated MirrorMaker, or None."""
     found = _WORKER_GROUP.fullmatch(group)
@@ -82,12 +100,6 @@ def worker_group_alias(group: str) -> str | None:
 def remote_topic(alias: str, topic: str) -> str:
     """Return the name that the default replication policy gives to the copy of a topic."""
     return f"{alias}.{topic}"
-
-
-async def find_offset_topics(client: KafkaClient) -> list[str]:
-    """Return the names of the topics with offset syncs or positions. Raises NotSupportedError before Kafka 3.8."""
-    send = partial(_topic_names_with_prefix, prefix=_OFFSET_TOPICS_PREFIX)
-    return await client.on_any_broker(ApiKey.DESCRIBE_TOPIC_PARTITIONS, send)
 
 
 def candidate_names(aliases: Collection[str], topics: Iterable[str]) -> Iterator[str]:

@@ -29,6 +29,7 @@ class Checkpoint(NamedTuple):
     partition: int
     upstream: int
     downstream: int
+    metadata: str = ""
 
 
 class Heartbeat(NamedTuple):
@@ -71,7 +72,7 @@ def decode_checkpoint(key: bytes, value: bytes) -> Checkpoint | None:
         with decoding("Checkpoint"):
             version = values.int16()
             checkpoint = Checkpoint(
-                keys.string(), keys.string(), keys.int32(), values.int64(), values.int64()
+                keys.string(), keys.string(), keys.int32(), values.int64(), values.int64(), values.string()
             )
             keys.end()
     except ProtocolError:

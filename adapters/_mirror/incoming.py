@@ -1,0 +1,89 @@
+"""The state of the flows into a cluster, as its copied heartbeats show it, and the problems that follow from it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import field
+from typing import Final
+
+from ktui.adapters._mirror.standby import CheckpointedGroups
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import Problem, ProblemKind, ProblemSubject, Severity, SuggestedAction
+from ktui.frozen import frozen
+
+MIRROR_FLOWS: Final = "mirror flows"
+"""The name of the gap in `not_known` while a flow's heartbeats cannot be judged."""
+STOPPED_AFTER_S: Final = 60.0
+"""The age of the newest copied heartbeat from which a flow counts as stopped. By default, one is due every second."""
+ABANDONED_AFTER_S: Final = 7 * 86_400.0
+
+
+@frozen
+class FlowHeartbeat:
+    """The newest heartbeat that was copied from one source. Times are in seconds since the epoch."""
+
+    source: str
+    written_at: float | None = None
+    """Its timestamp, by MirrorMaker's clock, or None if the topic could not be read."""
+    read_at: float = 0.0
+    arrived_at: float | None = None
+    """When ktui last saw a newer heartbeat arrive, or None if it never has."""
+    is_first_read: bool = True
+
+    def followed_by(self, written_at: float, now: float) -> FlowHeartbeat:
+        """Return the state after another read, whose newest heartbeat has this timestamp."""
+        if self.written_at is None:
+            return FlowHeartbeat(self.source, written_at, now)
+        arrived_at = self.arrived_at if written_at == self.written_at else now
+        return FlowHeartbeat(self.source, written_at, now, arrived_at, is_first_read=False)
+
+    @property
+    def age_s(self) -> float | None:
+        return None if self.written_at is None else max(0.0, self.read_at - self.written_at)
+
+    @property
+    def is_running(self) -> bool | None:
+        """Return whether heartbeats arrive. An old timestamp alone could come from a wrong clock or a late flow."""
+        if self.age_s is None:
+            return None
+        if self.arrived_at is not None:
+            return self.read_at - self.arrived_at < STOPPED_AFTER_S
+        if self.age_s < STOPPED_AFTER_S:
+            return True
+        return None if self.is_first_read else False
+
+
+@frozen(eq=False)
+class IncomingFlows:
+    """The flows into a cluster, and the groups whose offsets they translate."""
+
+    flows: tuple[FlowHeartbeat, ...] = ()
+    checkpointed: CheckpointedGroups = field(default_factory=dict)
+
+    def is_known(self, limits: ProblemLimits) -> bool:
+        """Return whether every flow could be judged, except for those whose problem the user ignores."""
+        return all(
+            flow.is_running is not None or limits.ignores(_stopped_flow(flow.source)) for flow in self.flows
+        )
+
+    def problems(self) -> Iterator[Problem]:
+        """Yield a warning for each flow that has stopped, or only a note if it did so long ago."""
+        for flow in self.flows:
+            if flow.is_running is False:
+                is_abandoned = (flow.age_s or 0.0) >= ABANDONED_AFTER_S
+                severity = Severity.NOTE if is_abandoned else Severity.AMBER
+                yield _stopped_flow(flow.source, severity, flow.arrived_at or flow.written_at)
+
+
+def _stopped_flow(source: str, severity: Severity = Severity.AMBER, since: float | None = None) -> Problem:
+    return Problem(
+        ProblemKind.MIRROR_STOPPED,
+        ProblemSubject(place=source),
+        severity,
+        since,
+        next=SuggestedAction.CHECK_MIRROR,
+        reason="no heartbeats arrive, so MirrorMaker or the source cluster is down",
+    )
+
+
+NO_FLOWS: Final = IncomingFlows()

@@ -1,0 +1,57 @@
+"""The verdict on a flow's heartbeats."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters._mirror.incoming import MIRROR_FLOWS, FlowHeartbeat, IncomingFlows
+from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.problems.limits import ProblemLimits
+from ktui.adapters.problems.model import ProblemKind, Severity
+from tests.tui.builders import NOW, small
+
+DAY_S = 86_400
+
+
+def after(*timestamps: float) -> FlowHeartbeat:
+    """Return the state after reads that are ten seconds apart and find heartbeats at these offsets from NOW."""
+    flow = FlowHeartbeat("eu")
+    for index, offset in enumerate(timestamps):
+        flow = flow.followed_by(NOW + offset, NOW + 10 * index)
+    return flow
+
+
+def check(flow: FlowHeartbeat, *ignore: str):
+    detector = ProblemDetector()
+    detector._flows, detector.limits = IncomingFlows((flow,)), ProblemLimits(ignore=ignore)
+    view = detector.check(small(), now=NOW)
+    found = [problem for problem in view.problems if problem.kind is ProblemKind.MIRROR_STOPPED]
+    return [(problem.key, problem.severity) for problem in found], MIRROR_FLOWS in view.not_known
+
+
+@pytest.mark.parametrize(
+    ("timestamps", "is_running"),
+    [
+        pytest.param([-1], True, id="fresh"),
+        pytest.param([-600], None, id="old-at-the-first-read"),
+        pytest.param([-600, -600], False, id="old-and-unchanged"),
+        pytest.param([-600, -590], True, id="clock-behind"),
+        pytest.param([0, *[10] * 6], True, id="silent-for-50-s"),
+        pytest.param([0, *[10] * 7], False, id="silent-for-60-s"),
+        pytest.param([3600, *[3610] * 7], False, id="clock-ahead"),
+        pytest.param([-600, -600, 20], True, id="restarted"),
+    ],
+)
+def test_a_flow_runs_while_heartbeats_arrive(timestamps, is_running):
+    assert after(*timestamps).is_running is is_running
+
+
+@pytest.mark.parametrize(("age_s", "severity"), [(6 * DAY_S, Severity.AMBER), (8 * DAY_S, Severity.NOTE)])
+def test_a_stopped_flow_is_a_warning_for_a_week_and_then_a_note(age_s, severity):
+    assert check(after(-age_s, -age_s)) == ([("mirror-stopped:eu", severity)], False)
+
+
+def test_unreadable_heartbeats_are_unknown_unless_the_flow_is_ignored():
+    assert check(FlowHeartbeat("eu")) == ([], True)
+    assert check(FlowHeartbeat("eu"), "mirror-stopped:eu") == ([], False)
+    assert check(after(-600, -600), "mirror-stopped") == ([], False)

@@ -1,0 +1,63 @@
+"""Which groups without members are standbys, and what it costs to find out."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters._mirror.checkpoints import mark_standby_groups
+from ktui.adapters._mirror.incoming import NO_FLOWS
+from ktui.adapters._mirror.poller import FlowPoller
+from ktui.adapters._mirror.standby import Checkpointed, StandbyMarker, as_standby
+from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
+from ktui.adapters.groups.problems import GroupProblems
+from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.tui.cells.lag_cells import is_behind, status_cell
+from tests.tui.builders import NOW, kraft, small, topic
+
+CHECKPOINTED = {"billing": Checkpointed("eu", frozenset({"invoices"}), NOW - 7200)}
+
+
+def stopped(*topics: str, **fields) -> GroupDetail:
+    parts = (
+        GroupPartition(name, 0, 5, 9, None, status=LagStatus.STOPPED, lag=4, lost=0, behind_s=7200)
+        for name in topics
+    )
+    return GroupDetail("billing", parts=tuple(parts), read_at=NOW, **fields)
+
+
+@pytest.mark.parametrize(
+    ("detail", "source"),
+    [
+        pytest.param(stopped("eu.orders"), "eu", id="default-policy"),
+        pytest.param(stopped("invoices"), "eu", id="identity-policy"),
+        pytest.param(stopped("eu.orders", stopped_at=NOW - 7150), "eu", id="synced-after-the-checkpoint"),
+        pytest.param(stopped("eu.orders", manned_at=NOW - 9000), "eu", id="failed-back"),
+        pytest.param(stopped("eu.orders", manned_at=NOW - 600), None, id="failed-over-and-died"),
+        pytest.param(stopped("eu.orders", stopped_at=NOW - 600), None, id="died-before-ktui-started"),
+        pytest.param(stopped("eu.orders", "orders"), None, id="active-active"),
+        pytest.param(replace(stopped("eu.orders"), name="other"), None, id="no-checkpoint"),
+    ],
+)
+def test_a_group_is_a_standby_only_if_mirror_maker_alone_moves_its_offsets(detail, source):
+    assert as_standby(detail, CHECKPOINTED).standby_of == source
+
+
+def test_a_standby_group_keeps_its_lag_but_is_not_a_problem():
+    view, marker = GroupsSnapshot(details={"billing": stopped("eu.orders")}), StandbyMarker()
+    marked = marker.mark(view, CHECKPOINTED)
+    detail = marked.details["billing"]
+    assert (detail.lag, status_cell(detail).text, is_behind(detail)) == (4, "standby", False)
+    assert [len(GroupProblems().detect(each, small())) for each in (view, marked)] == [1, 0]
+    assert marker.mark(replace(view, revision=1), CHECKPOINTED).details["billing"] is detail
+
+
+async def test_a_cluster_without_mirror_maker_gets_no_requests():
+    snapshot = kraft([topic(name) for name in ("orders", "eu.orders", "heartbeats", "app.heartbeats")])
+    view, unusable_client = GroupsSnapshot(details={"billing": stopped("eu.orders")}), None
+    poller = FlowPoller(unusable_client, lambda: snapshot, lambda: view)
+    assert await poller._poll(snapshot.topics) is NO_FLOWS
+    assert (
+        await mark_standby_groups(unusable_client, snapshot.topics, ["billing"], view.details) == view.details
+    )
