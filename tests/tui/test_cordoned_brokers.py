@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.cluster.model import DiskSizes, LogDirUsage
+from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
 from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.cli.cluster.status_text import status_lines
 from tests.support.broker_faults import cluster, with_isr
@@ -26,3 +27,10 @@ async def test_the_screen_marks_a_cordoned_broker(keys: tuple[str, ...]) -> None
     async with console(SNAPSHOT) as ui:
         await ui.press(*keys)
         await ui.until(lambda: "cordoned" in ui.text)
+
+
+async def test_the_state_column_fits_the_mark_beside_the_response_times() -> None:
+    async with console(SNAPSHOT, first_screen="brokers") as ui:
+        ui.feed.give(latency=LatencySnapshot({1: BrokerLatency(1)}))
+        await ui.until(lambda: "RESPONSE" in ui.text)
+        assert "up, cordoned" in ui.text

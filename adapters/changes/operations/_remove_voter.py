@@ -103,7 +103,7 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
             undo, next_step = format_ktui_command(add_voter_args(change), context.target), ""
         else:
             add = format_ktui_command(("quorum", "add", str(node), "--execute"), context.target)
-            undo, next_step = "None: the voter's disk is gone.", f"To make its new disk a voter, run: {add}"
+            undo, next_step = "The old disk cannot vote again.", f"To make its new disk a voter, run: {add}"
         remaining = {address for other in after.voters for address in state.listeners.get(other, {}).values()}
         return PlanDraft(
             replace(change, next_step=next_step),

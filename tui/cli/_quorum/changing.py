@@ -45,7 +45,7 @@ async def _change_voters(
         plan = await executor.plan(change)
         if as_json:
             print_json(_plan_document(plan))
-        elif not (executes and executor.is_dry_run):  # A dry run prints the plan itself.
+        else:
             for fact in plan.facts:
                 print_message(fact)
         if executes:

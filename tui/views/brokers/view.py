@@ -9,6 +9,7 @@ from typing import ClassVar, Final
 from textual import events, on
 from textual.widget import Widget
 
+from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.problems.model import ProblemKind
@@ -20,6 +21,7 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
+from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.latency import slow_brokers_text
 from ktui.tui.views.balance.banner import BalanceBanner
 from ktui.tui.views.brokers import rows as brokers
@@ -241,7 +243,9 @@ class BrokersView(DetailedTableView):
         if measured := self.cluster_state.latency.brokers:
             snapshot, response = self.state.snapshot, response_column(_response_spark_width(spark_width))
             if all(broker_health(snapshot, broker).is_up for broker in snapshot.brokers):
-                widths = {"id": max(3, len(str(max(measured)))), "state": len("STATE")}
+                has_cordon = any(is_broker_cordoned(snapshot, broker.id) for broker in snapshot.brokers)
+                state = CORDONED_LABEL if has_cordon else "STATE"
+                widths = {"id": max(3, len(str(max(measured)))), "state": len(state)}
                 columns = [replace(each, width=widths.get(each.key, each.width)) for each in columns]
             else:
                 response = replace(response, rank=2)
