@@ -96,10 +96,17 @@ class PollState:
     """Whether a majority of the voters responds while there is no leader, or None if ktui cannot tell."""
     silent: Mapping[int, float] = field(default_factory=dict)
     """The active brokers that do not respond, each with the time of its first failed request."""
+    rests: bool = False
+    """Whether to poll less often for what is neither visible nor changing. Only a console knows what is visible."""
 
     def __post_init__(self) -> None:
         if self.target.traffic_bytes_per_s is not None:
             self.allowance = TrafficLimiter(self.target.traffic_bytes_per_s)
+
+    @property
+    def may_rest(self) -> bool:
+        """Return whether polling may slow down: the user has kept the default pace, and every broker responds."""
+        return self.rests and self.pace == 1.0 and not self.silent and len(self.up) == len(self.brokers)
 
     def traffic(self) -> Sequence[tuple[Lane, LaneTraffic]]:
         """Return the bytes exchanged so far with brokers and controllers, as (lane, traffic) pairs."""

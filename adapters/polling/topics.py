@@ -7,6 +7,7 @@ import time
 from array import array
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import lru_cache
+from math import inf
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
@@ -25,6 +26,7 @@ from ktui.adapters.cluster.partitions import NO_LEADER, Column, column, raw_colu
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupportedError
 from ktui.adapters.common.formats import and_more
+from ktui.adapters.polling._rest import REST_AFTER_S, REST_PERIOD_S
 from ktui.adapters.polling.head_start import FIRST_METADATA_TIMEOUT_S
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -35,6 +37,8 @@ BYTES_PER_S: Final = 1_000_000
 GENTLE_BYTES_PER_S: Final = 100_000
 GENTLE_S: Final = 5.0
 """The longest interval for which the lower budget, `GENTLE_BYTES_PER_S`, applies."""
+_RESTING_BYTES_PER_S: Final = 10_000
+"""The traffic budget while nothing changes, for intervals up to `REST_PERIOD_S`."""
 HURRIED_BYTES_PER_S: Final = 4_000_000
 """The traffic budget just after the brokers or the controller changed."""
 TIMEOUT_FACTOR: Final = 4
@@ -86,6 +90,8 @@ class TopicsPoller(Poller):
         """The number of responses that contained a change."""
         self._on_names = on_names
         self._requested_at = 0.0
+        self._unchanged_since = inf
+        """The time of the first poll after the last change, failure or sign of a change."""
         self._took_s: float | None = None
         self._short: set[str] = set()
         self._ids: dict[str, bytes | None] = {}
@@ -93,7 +99,14 @@ class TopicsPoller(Poller):
     def period_s(self) -> float:
         """Return the polling interval that keeps responses within the traffic budget."""
         gentle_s = min(self.bytes / GENTLE_BYTES_PER_S, GENTLE_S)
-        return max(PERIOD_S, gentle_s, self.bytes / BYTES_PER_S)
+        resting_s = min(self.bytes // _RESTING_BYTES_PER_S, REST_PERIOD_S) if self._is_resting else 0
+        return max(PERIOD_S, gentle_s, resting_s, self.bytes / BYTES_PER_S)
+
+    @property
+    def _is_resting(self) -> bool:
+        """Return whether all partitions are in sync, and nothing has changed for `REST_AFTER_S`."""
+        is_unchanged = self._requested_at - self._unchanged_since >= REST_AFTER_S
+        return is_unchanged and not self._short and self.state.may_rest
 
     @property
     def names(self) -> Collection[str]:
@@ -128,6 +141,7 @@ class TopicsPoller(Poller):
 
     def hurry(self) -> None:
         """Poll again now, unless that would exceed `HURRIED_BYTES_PER_S`."""
+        self._unchanged_since = inf
         min_interval_s = self.bytes / HURRIED_BYTES_PER_S
         if time.monotonic() - self._requested_at >= min_interval_s:
             super().hurry()
@@ -147,7 +161,9 @@ class TopicsPoller(Poller):
         if decoder is not self.decoder:
             return
         removed = [*missing.gone, *missing.hidden]
-        self.news += bool(metadata.changed or removed)
+        has_changed = bool(metadata.changed or removed)
+        self.news += has_changed
+        self._unchanged_since = inf if has_changed else min(self._unchanged_since, self._requested_at)
         seen_again = _names_among(self.hidden.names, metadata.changed)
         self.hidden.names -= seen_again
         for start in range(0, len(metadata.changed) or len(removed), UPDATE_BATCH_SIZE):
@@ -215,6 +231,7 @@ class TopicsPoller(Poller):
 
     def on_failure(self, error: AdapterError) -> None:
         """Report a failed poll, and lengthen the timeout if there was no response."""
+        self._unchanged_since = inf
         if isinstance(error, NoResponseError) and self._took_s is not None:
             self._took_s = min(2 * self._took_s + QUICK_TIMEOUT_S, FIRST_METADATA_TIMEOUT_S)
         super().on_failure(error)
@@ -293,10 +310,11 @@ class VisibleTopicsPoller(Poller):
 
     async def poll(self) -> None:
         """Fetch the metadata of the visible topics, and report it if it changed."""
-        names = sorted(self.state.watched)[:MAX_VISIBLE_TOPICS]
+        names = sorted(self.state.watched)[:MAX_VISIBLE_TOPICS] if self._all_topics.is_paced else []
         self._all_topics.decoder.invalidate(self._corrected.difference(names))
         self._corrected.intersection_update(names)
-        if not names or not self._all_topics.is_paced or not self._all_topics.first_round.is_set():
+        if not names or not self._all_topics.first_round.is_set():
+            self._last_poll = None
             return
         raw = await fetch_metadata(self.state.any_broker(Lane.READ), names)
         current = (names, strip_metadata_header(raw), self._all_topics.news)
@@ -306,6 +324,8 @@ class VisibleTopicsPoller(Poller):
         metadata = await run_steps(self._decoder.decode_named(raw))
         if self.is_covered:
             return
+        if self._last_poll is not None and self._last_poll[0] == names and self._all_topics._is_resting:
+            self._all_topics.hurry()  # Other topics have probably changed too.
         self._last_poll = current
         self._corrected.update(names)
         gone = [name for name, code in metadata.topic_errors.items() if code == ABSENT]

@@ -167,16 +167,23 @@ class RatesSnapshot:
 
     def is_like(self, other: RatesSnapshot) -> bool:
         """Return whether this snapshot differs from `other` only in time, with no traffic in any sparkline or chart."""
+        return self._is_like_within(other, COMPARED_FRAMES) and not (
+            self._has_recent_traffic or other._has_recent_traffic
+        )
+
+    def _is_like_within(self, other: RatesSnapshot, frames: int) -> bool:
+        """Return whether the current rates are the same in both, and no topic has traffic in its last `frames`."""
         return (
             self.quiet is other.quiet
             and self.topics.slots is other.topics.slots
             and self.record_sizes is other.record_sizes
             and not (self.exact or other.exact)
             and self.partitions.keys() == other.partitions.keys()
-            and not any(any(frame.values) for frame in self.topics.tiers[0][-COMPARED_FRAMES:])
+            and not any(any(frame.values) for frame in self.topics.tiers[0][-frames:])
             and self.totals.shown.tobytes() == other.totals.shown.tobytes()
             and self.unmeasured == other.unmeasured
-            and not (self._has_recent_traffic or other._has_recent_traffic)
+            and self.past is other.past
+            and (self.past is None or other.at - frames > self.past.end_ms / 1000)
         )
 
     @property

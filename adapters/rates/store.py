@@ -5,7 +5,7 @@ Rates are separate from the metadata snapshot, so that a new rate never makes a 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
 from typing import Final
 
 from ktui.adapters.rates.activity import ActivityTracker
@@ -49,6 +49,8 @@ class Tick:
     """Whether the incoming rate of each known broker is available. None means that the broker is gone and leads
     nothing.
     """
+    resting: Set[str] = frozenset()
+    """The idle topics that are not sampled every tick. They count as idle until a sample shows traffic."""
 
 
 @method_aliases(
@@ -117,7 +119,7 @@ class RateStore:
         """Record a topic's rate for this tick, or a gap if it has no new, valid sample."""
         if sampled_at <= tick.began:
             if sampled_at > since:
-                self._write_rate(track, NO_VALUE)
+                self._write_rate(track, 0.0 if track.name in tick.resting and not track.rate() else NO_VALUE)
             else:
                 self._record_miss(track, tick, since)
             return

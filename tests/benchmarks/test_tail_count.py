@@ -1,4 +1,4 @@
-"""Counting a million JSON records against kcat and jq, and the memory for two million distinct keys."""
+"""Counting and searching a million JSON records against kcat, and the memory for two million distinct keys."""
 
 from __future__ import annotations
 
@@ -9,12 +9,14 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
+from itertools import chain
 from typing import Final, NamedTuple
 
 import pytest
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import SandboxMode, SandboxSpec
+from tests.benchmarks.targets import judge
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 
@@ -29,6 +31,10 @@ RUNS: Final = 3
 ORDERS, KEYS = "counts-orders", "counts-keys"
 ORDER: Final = b'c%d\t{"id":%d,"customer":"c%d","status":"%s","amount":%d.50,"note":"nothing that matters"}\n'
 STATUSES: Final = (b"paid", b"paid", b"paid", b"paid", b"open", b"open", b"failed")
+LARGE_QUEUE: Final = (
+    "-Xqueued.min.messages=10000000 -Xqueued.max.messages.kbytes=1000000 -Xfetch.wait.max.ms=10"
+)
+"""By default, kcat pauses for up to a second whenever its queue is full."""
 
 
 class Run(NamedTuple):
@@ -98,13 +104,11 @@ def tail(servers: str, options: str) -> Run:
 )
 def test_counting(servers: str, report: Report, options: str, pipeline: str) -> None:
     kcat = f"kcat -Ceq -b {servers} -t {ORDERS}"
-    # By default, kcat pauses for up to a second whenever its queue is full.
-    tuned = "-Xqueued.min.messages=10000000 -Xqueued.max.messages.kbytes=1000000 -Xfetch.wait.max.ms=10"
     rounds = [
         (
             tail(servers, f"{ORDERS} {options} --csv"),
             measure(f"{kcat} | {pipeline}"),
-            measure(f"{kcat} {tuned} | {pipeline}"),
+            measure(f"{kcat} {LARGE_QUEUE} | {pipeline}"),
         )
         for _ in range(RUNS)
     ]
@@ -117,6 +121,29 @@ def test_counting(servers: str, report: Report, options: str, pipeline: str) -> 
     }
     assert ours.seconds <= theirs.seconds
     assert max(run.resident_mb for run, _, _ in rounds) < 200
+
+
+def test_free_text_search_with_auto_formats_keeps_up_with_kcat(servers: str, report: Report) -> None:
+    text = str(RECORDS - 1)
+    kcat = f"kcat -Ceq -b {servers} -t {ORDERS} -f '%k %s\\n'"
+    rounds = [
+        (
+            tail(servers, f"{ORDERS} --where {text} --key-format auto --value-format auto"),
+            tail(servers, f"{ORDERS} --where {text}"),
+            measure(f"{kcat} | grep -F {text}"),
+            measure(f"{kcat} {LARGE_QUEUE} | grep -F {text}"),
+        )
+        for _ in range(RUNS + 2)
+    ]
+    for run in chain.from_iterable(rounds):
+        assert [f'"id":{text},' in line for line in run.output.splitlines()] == [True]
+    auto, plain, theirs, fastest = map(min, zip(*rounds, strict=True))
+    report("ktui tail --where TEXT, auto formats", str(auto))
+    report("the same with text formats", str(plain))
+    report("kcat | grep", str(theirs))
+    report("the same with a 1 GB queue", str(fastest))
+    ratio = auto.seconds / min(theirs.seconds, fastest.seconds)
+    judge(report, "free-text search with auto formats", ratio, target=1.0, limit=1.25)
 
 
 def test_two_million_keys(servers: str, report: Report) -> None:

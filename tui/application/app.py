@@ -26,10 +26,11 @@ from ktui.tui.actions.commands import BY_NAME, COMMANDS
 from ktui.tui.actions.page_stack import Location, PageStack
 from ktui.tui.actions.resource_types import SAMPLE_COMMANDS
 from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.application import startup_preview
 from ktui.tui.application._pinned_tail import PinnedTail, tail_segments
 from ktui.tui.application._saved_commands import navigation_text
-from ktui.tui.application.availability import disabled_reason
+from ktui.tui.application.availability import available_commands, disabled_reason
 from ktui.tui.application.bindings import bindings, palette_entries
 from ktui.tui.application.browser_tab import BrowserTab
 from ktui.tui.application.command_line import completions, parse
@@ -257,7 +258,8 @@ class KtuiApp(DialogMixin, ThemedApp[None]):
         if self._tab is not None:
             self._tab.follow(surroundings, self.page_stack.here)
         if with_tabs:
-            self.tab_bar.update_tabs(self.state, self.dispatch.offered(), self.page_stack.places)
+            offered = available_commands(self, [BY_NAME[screen.name] for screen in NUMBERED])
+            self.tab_bar.update_tabs(self.state, offered, self.page_stack.places)
 
     def make_title_bar(self) -> StatusLine:
         """Return the title bar for a new dialog, which `show_header` then updates."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final, Protocol
 
 from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
@@ -40,12 +40,12 @@ def target_location(shown: ConsoleContext, command: Command) -> Location | None:
     return None if command.destination is None else command.destination(shown.pages.view)
 
 
-def available_commands(shown: ConsoleContext) -> frozenset[str]:
+def available_commands(shown: ConsoleContext, among: Iterable[Command] = COMMANDS) -> frozenset[str]:
     """Return the names of the commands that can run in the current context."""
     offers = shown.pages.view.all_commands()
     return frozenset(
         command.name
-        for command in COMMANDS
+        for command in among
         if disabled_reason(shown, command) is None and _inapplicable_reason(shown, command, offers) is None
     )
 

@@ -8,6 +8,7 @@ from typing import ClassVar
 from textual import on
 from textual.widget import Widget
 
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location
@@ -144,7 +145,7 @@ class TableView(TableScreen):
     def tick(self) -> None:
         """Refresh the view once per second, rebuilding the rows only if they may have changed."""
         rates, groups = self._built_from
-        is_same = groups is self.state.groups and self.state.rates.is_like(rates)
+        is_same = groups is self.state.groups and self._shows_same_rates(rates)
         is_same = is_same and self._changes_done == self.state.changes_done
         if (
             self.has_time_dependent_rows
@@ -154,6 +155,10 @@ class TableView(TableScreen):
             self.update_view()
         else:
             super().update_view()
+
+    def _shows_same_rates(self, before: RatesSnapshot) -> bool:
+        """Return whether the rows look the same with the current rates as with the earlier ones."""
+        return self.state.rates.is_like(before)
 
     @property
     def has_time_dependent_rows(self) -> bool:

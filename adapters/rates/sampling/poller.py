@@ -15,9 +15,11 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import and_more
 from ktui.adapters.common.steps import Steps, run_steps
+from ktui.adapters.polling._rest import REST_AFTER_S, REST_PERIOD_S
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from ktui.adapters.rates.meter import TrafficMeter
+from ktui.adapters.rates.sampling._resting import resting_topics
 from ktui.adapters.rates.sampling.busy_topics import BusyTopics
 from ktui.adapters.rates.sampling.leader_batch import STALE_LEADER, LeaderBatch, build_leader_batches
 from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannels
@@ -78,9 +80,12 @@ class RatesPoller(Poller):
         """The batches for every tick, followed by the batches of each turn. The list is replaced when the hot
         topics change.
         """
+        self._resting: frozenset[str] = frozenset()
+        """The topics of a small cluster that are sampled only once in `REST_PERIOD_S` ticks."""
+        self._resting_batches: list[LeaderBatch] = []
+        self._resting_sampled_at = self._disturbed_at = self._cleaned_at = time.monotonic()
         self._running: dict[int, asyncio.Task[None]] = {}
         self._number = 0
-        self._cleaned_at = time.monotonic()
         self._finished_at: float | None = None
         self._idle_ticks = 0
         """The number of consecutive ticks without traffic."""
@@ -139,14 +144,42 @@ class RatesPoller(Poller):
                 self.store.mark_idle(track)
             gone |= await self._find_deleted_topics(snapshot.topics)
         self.store.forget(gone)
-        if self.hot.is_changed:
+        with_history = self._topics_with_history()
+        resting = self._select_resting(with_history, now)
+        if self.hot.is_changed or resting != self._resting:
             self._catch_up_trackers(self._finished_at or now)
-            self.turns = [
-                await run_steps(build_leader_batches(tracks)) for tracks in self.hot.build_schedule()
-            ]
+            await self._build_batches(resting)
         self.store.partitions.select_topics(
-            self._partition_counts(self._pinned), self._partition_counts(self._topics_with_history())
+            self._partition_counts(self._pinned), self._partition_counts(with_history)
         )
+
+    def _select_resting(self, displayed: Sequence[str], now: float) -> frozenset[str]:
+        """Return the topics that rest in the next tick. None do after a failure or a change of the schedule.
+
+        A topic with new traffic rests until its next turn, so that the totals include its mean rate for as long as
+        the interval that it was measured over.
+        """
+        has_failure = self._running or any(channel.has_failed for channel in self.lines.known.values())
+        if self.hot.is_changed or has_failure or not self.state.may_rest:
+            self._disturbed_at = now
+        if now - self._disturbed_at < REST_AFTER_S or not self.hot.is_small or self.hot.turns > 1:
+            return frozenset()
+        if (self._number + 1) % REST_PERIOD_S:
+            return self._resting
+        return resting_topics(self.hot.tracks.values(), set(displayed), now)
+
+    async def _build_batches(self, resting: frozenset[str]) -> None:
+        """Build the requests of each turn, and those of the resting topics."""
+        tracks = [self.hot.tracks[name] for name in sorted(resting)]
+        turns = [[track for track in turn if track.name not in resting] for turn in self.hot.build_schedule()]
+        self.turns = [await run_steps(build_leader_batches(turn)) for turn in turns]
+        self._resting, self._resting_batches = resting, await run_steps(build_leader_batches(tracks))
+
+    def _due_batches(self) -> list[LeaderBatch]:
+        """Return the batches that the current tick samples."""
+        every_tick, *turns = self.turns
+        resting = [] if self._number % REST_PERIOD_S else self._resting_batches
+        return [*every_tick, *(turns[self._number % len(turns)] if turns else []), *resting]
 
     def _topics_with_history(self) -> list[str]:
         """Return the visible topics and a few others, recently visible first, whose partitions may be opened next."""
@@ -177,10 +210,8 @@ class RatesPoller(Poller):
 
         A leader with a request still in flight is neither queried again nor waited for.
         """
-        every_tick, *turns = self.turns
-        due = [*every_tick, *(turns[self._number % len(turns)] if turns else [])]
         by_leader: dict[int, list[LeaderBatch]] = {}
-        for share in due:
+        for share in self._due_batches():
             by_leader.setdefault(share.leader, []).append(share)
         waiting = []
         for leader, shares in by_leader.items():
@@ -236,6 +267,8 @@ class RatesPoller(Poller):
 
         def patience_s(track: TopicRateTracker) -> float:
             """Return how old a topic's samples may be while it waits for its turn."""
+            if track.name in self._resting:
+                return (REST_PERIOD_S + 1) * tick_s
             return 0.0 if self.hot.is_sampled_every_tick(track) else period_s + tick_s
 
         is_blind = snapshot.sees_no_topic or snapshot.authentication_fault is not None
@@ -249,9 +282,15 @@ class RatesPoller(Poller):
             await run_steps(self.store.repeat(at, clock))
         else:
             self._catch_up_trackers(began)
-            tick = Tick(at, clock, began, clock - began, patience_s, brokers)
+            tick = Tick(at, clock, began, clock - began, patience_s, brokers, self._resting)
             await run_steps(self.store.record_tick(tick, self.hot.tracks))
+        if not self._number % REST_PERIOD_S:
+            self._resting_sampled_at = clock
         self._clear_obsolete_faults(snapshot)
+        self._publish(at, clock, period_s)
+
+    def _publish(self, at: float, clock: float, period_s: float) -> None:
+        """Publish a new rates snapshot, which includes ktui's own traffic."""
         traffic = [counters for _, counters in self.state.traffic()]
         own = self._meter.update(
             sum(counters.requests for counters in traffic),
@@ -266,7 +305,8 @@ class RatesPoller(Poller):
 
         That requires a sustained absence of traffic, and no topic whose stop is still to be detected.
         """
-        is_idle = self.hot.turns == 1 and all(share.is_unchanged_since(began) for share in self.turns[0])
+        due = self._due_batches()
+        is_idle = self.hot.turns == 1 and all(share.is_unchanged_since(began) for share in due)
         is_idle = is_idle and brokers == self._responding
         self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_idle else 0
         if self._idle_ticks <= SETTLED_TICKS:
@@ -277,11 +317,12 @@ class RatesPoller(Poller):
 
     def _catch_up_trackers(self, clock: float) -> None:
         """Bring the trackers up to date with the ticks that were skipped while there was no traffic."""
-        for share in chain.from_iterable(self.turns):
+        for share in chain(*self.turns, self._resting_batches):
             share.flush_unchanged()
         if self._repeated_ticks:
             for track in self.hot.tracks.values():
-                track.skip_idle_samples(clock, self._repeated_ticks)
+                sampled_at = self._resting_sampled_at if track.name in self._resting else clock
+                track.skip_idle_samples(sampled_at, self._repeated_ticks)
             self._repeated_ticks = 0
 
     def _clear_obsolete_faults(self, snapshot: ClusterSnapshot) -> None:

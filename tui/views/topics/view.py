@@ -10,6 +10,7 @@ from textual import on
 
 from ktui.adapters.cluster._partition_states import has_problem, lasting_stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
@@ -150,10 +151,17 @@ class TopicsView(DetailedTableView):
 
     def tick(self) -> None:
         """Refresh the view once per second, and poll the last writes and newest records if they are due."""
+        built_at = self._built_at
         super().tick()
+        if self._built_at == built_at and not self.state.rates.is_like(self._built_from[0]):
+            self._refresh_details()
         self._poll_last_writes()
         if self._update_preview_topic():
             self._newest.keep_fresh()
+
+    def _shows_same_rates(self, before: RatesSnapshot) -> bool:
+        """Ignore traffic that has left the sparklines. `tick` moves the chart in the details."""
+        return self.state.rates._is_like_within(before, self.spark_width + 1)
 
     def _update_preview_topic(self) -> bool:
         """Point the record preview at the selected topic, and return whether the preview is shown.

@@ -1,0 +1,38 @@
+"""Select the topics of a small cluster that are sampled less often, because they are neither visible nor active."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from math import inf
+
+from ktui.adapters.polling._rest import REST_AFTER_S
+from ktui.adapters.rates.tracker import TopicRateTracker
+
+
+def resting_topics(
+    tracks: Iterable[TopicRateTracker], displayed: Collection[str], clock: float
+) -> frozenset[str]:
+    """Return the topics that are known to have had no traffic for `REST_AFTER_S` before the monotonic time `clock`.
+
+    Every leader keeps one topic that does not rest, because a request in every tick is what reveals a hung broker.
+    """
+    idle: list[TopicRateTracker] = []
+    queried: set[int] = set()
+    for track in tracks:
+        if track.name not in displayed and clock - _idle_since(track) >= REST_AFTER_S:
+            idle.append(track)
+        else:
+            queried.update(leader for leader, _ in track.groups)
+    resting: set[str] = set()
+    for track in sorted(idle, key=lambda track: track.cost_bytes):
+        leaders = {leader for leader, _ in track.groups}
+        if leaders <= queried:
+            resting.add(track.name)
+        queried |= leaders
+    return frozenset(resting)
+
+
+def _idle_since(track: TopicRateTracker) -> float:
+    """Return the time from which all samples have been complete and shown no traffic, or infinity."""
+    since = track.activity.idle_since
+    return inf if since is None or track.has_offline_partition else since

@@ -1,0 +1,189 @@
+"""A console polls less for what is neither visible nor changing, and notices a failed broker just as soon."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import Counter
+from collections.abc import Awaitable, Callable
+from typing import Any, Final, TypeVar
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.polling import _rest, topics
+from ktui.adapters.rates.keys import CLUSTER
+from tests.support.network import simulated_cluster
+from tests.support.network.simulated_cluster import BROKERS, SimulatedCluster, Values
+
+T = TypeVar("T")
+
+NAMES: Final = [f"topic-{number:02}" for number in range(30)]
+VISIBLE, HIDDEN = NAMES[0], NAMES[-1]
+"""The first twenty topics keep their partitions' history and are all on broker 1. The others are spread."""
+SETTLED_S: Final = _rest.REST_AFTER_S + 10
+
+
+class Console:
+    """The pollers of a console on a simulated cluster, whose offsets, replicas and brokers a test can change."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, *, rests: bool = True) -> None:
+        self.brokers = SimulatedCluster(round_trip_s=0.01)
+        self.end_offsets = Counter[str]()
+        self.out_of_sync: set[str] = set()
+        self.fenced: set[int] = set()
+        self.requested = Counter[tuple[ApiKey, str]]()
+        self._monkeypatch, self._rests = monkeypatch, rests
+        leaders = {name: (1 if number < 20 else BROKERS[number % 3],) for number, name in enumerate(NAMES)}
+        monkeypatch.setattr(simulated_cluster, "TOPICS", leaders)
+        monkeypatch.setattr(topics, "_RESTING_BYTES_PER_S", 100)
+        handlers = {
+            ApiKey.METADATA: self._metadata,
+            ApiKey.LIST_OFFSETS: self._list_offsets,
+            ApiKey.DESCRIBE_CLUSTER: self._describe_cluster,
+        }
+        monkeypatch.setattr(simulated_cluster, "_HANDLERS", {**simulated_cluster._HANDLERS, **handlers})
+
+    def _metadata(self, request: Any, broker: int) -> Values:
+        response = simulated_cluster._metadata(request, broker)
+        for topic in response["topics"]:
+            self.requested[ApiKey.METADATA, topic["name"]] += 1
+            if topic["name"] in self.out_of_sync:
+                topic["partitions"][0]["isr_nodes"] = (topic["partitions"][0]["leader_id"],)
+        return response
+
+    def _list_offsets(self, request: Any, broker: int) -> Values:
+        names = [topic.name for topic in request.topics]
+        self.requested.update((ApiKey.LIST_OFFSETS, name) for name in names)
+        rows = [{"name": name, "partitions": [{"offset": self.end_offsets[name]}]} for name in names]
+        return {"topics": rows}
+
+    def _describe_cluster(self, request: Any, broker: int) -> Values:
+        brokers = simulated_cluster._brokers()
+        return {"brokers": [{**each, "is_fenced": each["broker_id"] in self.fenced} for each in brokers]}
+
+    def run(self, scenario: Callable[[], Awaitable[T]]) -> T:
+        """Run a scenario after the cluster has been idle for long enough to rest."""
+
+        async def work() -> T:
+            self.cluster = make_cluster(self.brokers.target)
+            self.cluster.poll.state.rests = self._rests
+            self.cluster.poll.set_visible_topics([VISIBLE])
+            running = asyncio.create_task(self.cluster.run())
+            try:
+                await asyncio.sleep(SETTLED_S + 0.5)
+                return await scenario()
+            finally:
+                running.cancel()
+                await asyncio.wait([running])
+                await self.cluster.close()
+
+        return self.brokers.run(work(), self._monkeypatch)[0]
+
+    async def polls(self, name: str) -> tuple[int, int]:
+        """Return the number of Metadata and of ListOffsets requests that cover a topic in the next six seconds."""
+        self.requested.clear()
+        await asyncio.sleep(6)
+        return self.requested[ApiKey.METADATA, name], self.requested[ApiKey.LIST_OFFSETS, name]
+
+    def is_troubled(self, name: str) -> bool:
+        topic = self.cluster.pictures.picture.snapshot.topics.get(name)
+        return topic is not None and bool(topic.health.troubled)
+
+    def is_healthy(self, broker_id: int) -> bool:
+        (broker,) = (each for each in self.cluster.pictures.picture.snapshot.brokers if each.id == broker_id)
+        return broker.state is BrokerState.UP and broker.silent_since is None
+
+
+async def seconds_until(condition: Callable[[], bool]) -> float:
+    began = time.monotonic()
+    async with asyncio.timeout(60):
+        while not condition():  # noqa: ASYNC110 - the clock is simulated
+            await asyncio.sleep(0.1)
+    return round(time.monotonic() - began, 1)
+
+
+@pytest.mark.parametrize(
+    ("name", "rests", "pace", "expected"),
+    [
+        (HIDDEN, True, 1, (2, 2)),
+        (VISIBLE, True, 1, (8, 6)),
+        (HIDDEN, False, 1, (6, 6)),
+        (HIDDEN, True, 2, (3, 3)),
+    ],
+    ids=["hidden", "visible", "not-a-console", "own-pace"],
+)
+def test_only_hidden_idle_topics_are_polled_every_third_second(
+    monkeypatch: pytest.MonkeyPatch, name: str, rests: bool, pace: int, expected: tuple[int, int]
+) -> None:
+    console = Console(monkeypatch, rests=rests)
+
+    async def scenario() -> tuple[int, int]:
+        if pace != 1:
+            console.cluster.set_pace(pace)
+            await asyncio.sleep(3)
+        return await console.polls(name)
+
+    assert console.run(scenario) == expected
+
+
+@pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
+@pytest.mark.parametrize(("broker", "is_fenced"), [(1, False), (2, False), (3, True)])
+def test_a_hung_or_fenced_broker_is_noticed_as_soon_as_without_resting(
+    monkeypatch: pytest.MonkeyPatch, broker: int, is_fenced: bool, phase: int
+) -> None:
+    def detection_s(*, rests: bool) -> float:
+        with monkeypatch.context() as patch:
+            console = Console(patch, rests=rests)
+
+            async def scenario() -> float:
+                await asyncio.sleep(phase)
+                assert console.is_healthy(broker)
+                console.brokers.held.update((broker, key) for key in ApiKey)
+                console.fenced.update([broker] * is_fenced)
+                return await seconds_until(lambda: not console.is_healthy(broker))
+
+            return console.run(scenario)
+
+    assert detection_s(rests=True) <= detection_s(rests=False)
+
+
+@pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
+def test_a_burst_on_a_resting_topic_is_counted_in_full_and_ends_the_rest(
+    monkeypatch: pytest.MonkeyPatch, phase: int
+) -> None:
+    console = Console(monkeypatch)
+
+    async def scenario() -> None:
+        rates = console.cluster.poll.rates
+        await asyncio.sleep(15 + phase)
+        assert rates.view.spark(HIDDEN, 20) == rates.view.spark(CLUSTER, 20) == (0,) * 20
+        console.end_offsets[HIDDEN] += 300
+        assert await seconds_until(lambda: bool(rates.view.per_s(HIDDEN))) <= _rest.REST_PERIOD_S
+        await asyncio.sleep(4.5)
+        assert (await console.polls(HIDDEN))[1] == 6
+        await asyncio.sleep(SETTLED_S)
+        assert (await console.polls(HIDDEN))[1] == 2
+        for key in (HIDDEN, CLUSTER):
+            samples = rates.view.spark(key, 80)
+            assert None not in samples
+            assert sum(filter(None, samples)) == pytest.approx(300, rel=0.02), key
+
+    console.run(scenario)
+
+
+@pytest.mark.parametrize(("changed", "within_s"), [([HIDDEN], _rest.REST_PERIOD_S), ([VISIBLE, HIDDEN], 1)])
+def test_a_shrunken_isr_is_noticed_and_ends_the_rest(
+    monkeypatch: pytest.MonkeyPatch, changed: list[str], within_s: float
+) -> None:
+    console = Console(monkeypatch)
+
+    async def scenario() -> None:
+        console.out_of_sync.update(changed)
+        assert await seconds_until(lambda: all(map(console.is_troubled, changed))) <= within_s
+        await asyncio.sleep(SETTLED_S + 0.5)
+        assert (await console.polls(HIDDEN))[0] == 6
+
+    console.run(scenario)
