@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 import shutil
 import sys
 import time
@@ -18,6 +19,7 @@ from itertools import islice
 from typing import TYPE_CHECKING, Final, Protocol
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster._mirror_topics import is_mirror_topic
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.data_formats import (
     TEXT_FORMATS,
@@ -59,6 +61,7 @@ if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
     from ktui.adapters.records.queries.runner import QueryRunner
 
+_INTERNAL_PATTERN: Final = re.compile(r"^(_|mm2)|heartbeat|checkpoint|internal|(^|\.)\*$")
 _POLL_INTERVAL_S: Final = 0.5
 _RECORDS_PER_WRITE: Final = 500
 """The number of records to format and write before yielding to the event loop."""
@@ -337,12 +340,10 @@ def _create_decoder(
 
 
 def _may_be_internal(topics: str) -> bool:
-    """Return whether the topic names or patterns could select one of Kafka's internal topics."""
-    return (
-        any(pattern.startswith("_") for pattern in split_topic_list(topics))
-        if is_multi_topic(topics)
-        else is_internal_name(topics)
-    )
+    """Return whether the topic names or patterns are likely to select an internal topic of Kafka or MirrorMaker."""
+    if is_multi_topic(topics):
+        return any(map(_INTERNAL_PATTERN.search, split_topic_list(topics)))
+    return is_internal_name(topics) or is_mirror_topic(topics)
 
 
 class _RecordPrinter:
