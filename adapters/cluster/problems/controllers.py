@@ -207,7 +207,8 @@ def _count_caught_up(snapshot: ClusterSnapshot, quorum: Quorum) -> int:
 def _check_non_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each running controller that does not vote, although the quorum lacks a voter.
 
-    That is the state after the voter of a replaced disk has been removed. A spare beside a full quorum is no problem.
+    That is the state after the voter of a replaced disk has been removed. It is a warning only if the voters are
+    too few to tolerate any failure. Beside more voters, the controller may be a spare, or about to be retired.
     """
     quorum = snapshot.quorum
     if quorum is None or not snapshot.brokers_loaded:
@@ -220,11 +221,12 @@ def _check_non_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             and is_fetching(quorum, node)
             and (has_vacancy(quorum) or (previous and is_dynamic(quorum)))
         ):
-            may_fail = _count_caught_up(snapshot, quorum) - quorum_majority(len(quorum.voters))
+            majority = quorum_majority(len(quorum.voters))
+            may_fail = _count_caught_up(snapshot, quorum) - majority
             yield Problem(
                 ProblemKind.CONTROLLER_MISSING,
                 ProblemSubject(controller=node),
-                Severity.AMBER,
+                Severity.AMBER if len(quorum.voters) == majority else Severity.NOTE,
                 effect=ProblemImpact(may_fail=max(0, may_fail)),
                 next=SuggestedAction.ADD_VOTER,
                 reason="it is only an observer: add it, or stop it if it was retired",

@@ -147,6 +147,25 @@ def test_the_add_step_remains_for_a_running_controller_while_a_voter_is_lacking(
     assert [*map(shell_step, problems)] == steps
 
 
+@pytest.mark.parametrize(
+    ("voters", "observers"),
+    [
+        ((101, 102, 103, 104), [replica(105)]),
+        ((101, 102, 103), [replica(104, NEW_DISK), replica(104, OLD_DISK, age_s=90)]),
+    ],
+    ids=["spare beside four voters", "spare with a new disk"],
+)
+def test_a_controller_that_does_not_vote_is_only_a_note_beside_three_or_more_voters(
+    voters: tuple[int, ...], observers: list[QuorumReplica]
+) -> None:
+    quorum = Quorum(voters[0], 7, 5_000, tuple(map(replica, voters)), tuple(observers))
+
+    found = ProblemDetector().check(cluster(ORDERS, quorum=quorum), now=NOW)
+
+    assert [problem.next for problem in found.problems] == [SuggestedAction.ADD_VOTER]
+    assert not found.counted_problems
+
+
 def test_a_voter_that_was_added_again_is_healthy_while_its_old_disk_is_listed() -> None:
     snapshot = cluster(ORDERS, voters=[replica(103, NEW_DISK)], replicas=[replica(103, OLD_DISK, age_s=90)])
 
