@@ -18,8 +18,8 @@ from ktui.adapters.changes.plan import ChangePlan
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.cluster.model import Mode
-from ktui.adapters.cluster.problems._quorum_replicas import is_dynamic
+from ktui.adapters.cluster.model import Mode, Quorum
+from ktui.adapters.cluster.problems._quorum_replicas import is_dynamic, replicas_of
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
@@ -117,7 +117,6 @@ class VoterOperation(Operation[V]):
         self, context: ApplyContext, change: V, sending: Awaitable[ChangeResult], done: str
     ) -> ChangeEvidence:
         """Await the request, and poll until the leader reports the new voters."""
-        replica = (change.controller, change.directory_id)
         reasons: list[str] = []
 
         async def keep_reason() -> ChangeResult:
@@ -126,14 +125,48 @@ class VoterOperation(Operation[V]):
             reasons.extend([f"The leader said: {result.reason}."] if result.code else ())
             return result
 
-        async def is_voter() -> bool:
-            voters = (await read_quorum(context.admin)).quorum.voters
-            return any((voter.id, voter.directory_id) == replica for voter in voters)
-
         result, lost = await context.await_result(keep_reason())
+        progress = _VoterProgress(context.admin, change, self.leaves_voter)
+        is_acknowledged = result is not None and not result.code
+        proof = Proof(True, progress.is_listed if is_acknowledged else progress.is_committed)
         may_be_applied = result is None or result.code in (0, *_MAY_FOLLOW_SUCCESS)
-        is_seen = may_be_applied and await context.wait_for_proof(Proof(self.leaves_voter, is_voter))
+        is_seen = may_be_applied and await context.wait_for_proof(proof)
         if result is not None and result.code and not is_seen:
-            raise refusal_error(result, self.not_done_text(change).capitalize(), needs="Alter on Cluster")
+            if not progress.was_listed:
+                raise refusal_error(result, self.not_done_text(change).capitalize(), needs="Alter on Cluster")
+            lost = "The leader has not committed the new voters."
         unknown = f"It is unknown whether controller {change.controller} was {self.done}. Run `ktui quorum describe`."
         return ChangeEvidence(lost, is_seen, done=done, unknown=" ".join((*reasons, unknown)))
+
+
+class _VoterProgress:
+    """Follows one change of the voters.
+
+    A leader lists the new voters as soon as it has appended them to its log. Until a majority has stored them, the
+    next leader can discard them.
+    """
+
+    def __init__(self, admin: AdminClient, change: VoterChange, leaves_voter: bool) -> None:
+        self._admin, self._change, self._leaves_voter = admin, change, leaves_voter
+        self._log_ends: dict[int, int] = {}
+        """The leader's log end offset when it first listed the new voters, by leader epoch."""
+        self.was_listed = False
+
+    async def is_listed(self) -> bool:
+        """Return whether the leader lists the new voters. Raises AdapterError."""
+        return self._shows_change((await read_quorum(self._admin)).quorum)
+
+    async def is_committed(self) -> bool:
+        """Return whether the leader lists the new voters, and a majority has stored them. Raises AdapterError."""
+        quorum = (await read_quorum(self._admin)).quorum
+        if not self._shows_change(quorum):
+            return False
+        self.was_listed = True
+        end = next((each.log_end_offset for each in replicas_of(quorum, quorum.leader_id)), None)
+        if end is None:
+            return False
+        return quorum.high_watermark >= self._log_ends.setdefault(quorum.leader_epoch, end)
+
+    def _shows_change(self, quorum: Quorum) -> bool:
+        voters = {(voter.id, voter.directory_id) for voter in quorum.voters}
+        return ((self._change.controller, self._change.directory_id) in voters) is self._leaves_voter

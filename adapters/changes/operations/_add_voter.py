@@ -13,7 +13,7 @@ from ktui.adapters.changes._quorum.voter_operation import (
     VoterOperation,
     parse_directory_id,
 )
-from ktui.adapters.changes._quorum.voter_set import QuorumState, VoterSet, comparison_lines
+from ktui.adapters.changes._quorum.voter_set import QuorumState, VoterSet, comparison_lines, format_ids
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, PermissionTemplate, SubjectKind
 from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import SERVER_TIMEOUT_FRACTION, ApplyContext, PlanContext
@@ -27,6 +27,7 @@ from ktui.adapters.cluster.problems._quorum_replicas import replacement_of, repl
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NothingToDoError
+from ktui.adapters.common.formats import plural
 from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
 
@@ -120,6 +121,9 @@ class AddVoterOperation(VoterOperation[AddVoter]):
 
     def _objection(self, state: QuorumState, change: AddVoter) -> str | None:
         observer = self._observer(state, change)
+        if state.voter_set.tolerated_failures < 0:
+            behind = state.voter_set.voters - state.voter_set.live
+            return f"the quorum has no majority. First start {plural(len(behind), 'controller')} {format_ids(behind)}"
         if (newer := replacement_of(state.quorum, observer)) is not None:
             return (
                 f"{observer.directory_id} is its previous disk. Its directory ID is now {newer.directory_id}"
@@ -141,11 +145,15 @@ class AddVoterOperation(VoterOperation[AddVoter]):
                 else "it is not an observer of the quorum. Format it with --no-initial-controllers and start it first"
             )
             raise self._error(change, ErrorCode.INVALID_REQUEST, reason)
-        if old := next((voter for voter in state.quorum.voters if voter.id == node), None):
-            remove = f"ktui quorum remove {node} --directory-id {old.directory_id} --execute"
-            raise self._error(
-                change, ErrorCode.DUPLICATE_VOTER, f"its previous disk still votes. First run `{remove}`"
+        if voter := next((each for each in state.quorum.voters if each.id == node), None):
+            # The observer can also be the node's previous disk. The voter is then healthy, and must stay.
+            remove = f"ktui quorum remove {node} --directory-id {voter.directory_id} --execute"
+            reason = (
+                f"its previous disk still votes. First run `{remove}`"
+                if replacement_of(state.quorum, voter) == chosen
+                else f"it is already a voter, with directory ID {voter.directory_id}"
             )
+            raise self._error(change, ErrorCode.DUPLICATE_VOTER, reason)
         return chosen
 
     def _choose_listeners(

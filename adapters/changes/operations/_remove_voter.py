@@ -104,7 +104,7 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
         else:
             add = format_ktui_command(("quorum", "add", str(node), "--execute"), context.target)
             undo, next_step = "The old disk cannot vote again.", f"To make its new disk a voter, run: {add}"
-        remaining = {address for other in after.voters for address in state.listeners.get(other, {}).values()}
+        remaining = {address for other in after.live for address in state.listeners.get(other, {}).values()}
         return PlanDraft(
             replace(change, next_step=next_step),
             request=f"RemoveRaftVoter: {node}",
@@ -169,7 +169,7 @@ def _quorum_warnings(state: QuorumState, node: int) -> Iterator[str]:
 
 
 async def _broker_warnings(context: PlanContext, remaining: Collection[Address]) -> list[str]:
-    """Warn about the brokers whose config names none of the remaining voters, or could not be read."""
+    """Warn about the brokers whose config names none of the remaining live voters, or could not be read."""
     brokers = sorted(context.identity.brokers)
 
     async def knows_a_voter(broker: int) -> bool:
@@ -182,8 +182,8 @@ async def _broker_warnings(context: PlanContext, remaining: Collection[Address])
     with optional_reads_timeout(QUICK_TIMEOUT_S):
         results = await gather_all(best_effort(knows_a_voter(broker)) for broker in brokers)
     templates = {
-        False: "{config} of {brokers} names none of the remaining voters. Update it first: a broker that cannot find "
-        "the leader is fenced.",
+        False: "{config} of {brokers} names none of the remaining caught-up voters. Update it first: a broker that "
+        "cannot find the leader is fenced.",
         UNKNOWN: "ktui could not check that {config} of {brokers} names a remaining voter. That requires a response, "
         "and DescribeConfigs on Cluster.",
     }

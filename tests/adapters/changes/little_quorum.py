@@ -11,6 +11,8 @@ from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 NOW_MS = 1_000_000
+LOG_END = 50
+OTHER_DISK = UUID(int=999)
 
 
 def _address(node: int) -> dict[str, Any]:
@@ -24,6 +26,9 @@ class LittleQuorum:
     controllers: set[int] = field(default_factory=lambda: {101, 102, 103, 104})
     silent_ms: dict[int, int] = field(default_factory=dict)
     """The time since each node last fetched, if that is not just now."""
+    other_disks: dict[int, int] = field(default_factory=dict)
+    """The time since a second replica of a node, which is an observer with another directory ID, last fetched."""
+    high_watermark: int = LOG_END
     is_static: bool = False
     bootstrap_servers: str = "c101:9093,c102:9093,c103:9093"
     errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
@@ -37,22 +42,24 @@ class LittleQuorum:
             ApiKey.REMOVE_RAFT_VOTER: self._remove,
         }
 
-    def _replica(self, node: int) -> Mapping[str, Any]:
-        seen_ms = NOW_MS - self.silent_ms.get(node, 0)
+    def _replica(self, node: int, disk: UUID | None = None) -> Mapping[str, Any]:
+        seen_ms = NOW_MS - (self.other_disks if disk else self.silent_ms).get(node, 0)
         return {
             "replica_id": node,
-            "replica_directory_id": None if self.is_static else UUID(int=node),
-            "log_end_offset": 50,
+            "replica_directory_id": None if self.is_static else disk or UUID(int=node),
+            "log_end_offset": LOG_END,
             "last_fetch_timestamp": seen_ms,
             "last_caught_up_timestamp": seen_ms,
         }
 
     def _describe_quorum(self, _: Any) -> Mapping[str, Any]:
         observers = {*self.controllers, *self.admin.brokers} - self.voters
+        other_disks = (self._replica(node, OTHER_DISK) for node in self.other_disks)
         partition = {
+            "high_watermark": self.high_watermark,
             "leader_id": min(self.voters),
             "current_voters": [*map(self._replica, sorted(self.voters))],
-            "observers": [*map(self._replica, observers)],
+            "observers": [*map(self._replica, observers), *other_disks],
         }
         nodes = [{"node_id": n, "listeners": [{"name": "CONTROLLER", **_address(n)}]} for n in self.voters]
         return {"topics": [{"topic_name": "__cluster_metadata", "partitions": [partition]}], "nodes": nodes}

@@ -12,13 +12,16 @@ from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations._add_voter import AddVoter
 from ktui.adapters.changes.operations._remove_voter import RemoveVoter
+from ktui.adapters.changes.waiting import WaitPolicy
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError
+from ktui.adapters.common.errors import GuardError, NothingToDoError, RequestError, UnknownOutcomeError
 from ktui.adapters.parsing.fields import FieldTimeContext
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_quorum import LittleQuorum
+from tests.adapters.changes.little_quorum import LOG_END, OTHER_DISK, LittleQuorum
 from tests.support.broker_faults import OLD_DISK
 
 DOWN_MS = 60_000
@@ -31,7 +34,8 @@ def cluster() -> LittleQuorum:
 
 @pytest.fixture
 def executor(cluster: LittleQuorum, tmp_path: Path) -> ChangeExecutor:
-    return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=ChangePaths(tmp_path / "audit", tmp_path))
+    paths = ChangePaths(tmp_path / "audit", tmp_path)
+    return ChangeExecutor(cluster.admin, ConnectionConfig(), paths=paths, patience=WaitPolicy(0.1, 0.01))
 
 
 @pytest.mark.parametrize(
@@ -39,6 +43,7 @@ def executor(cluster: LittleQuorum, tmp_path: Path) -> ChangeExecutor:
     [
         (AddVoter(104), (), "1 → 1"),
         (AddVoter(104), (103,), "0 → 0"),
+        (AddVoter(104), (102, 103), "no majority → no majority"),
         (RemoveVoter(103), (), "1 → 0"),
         (RemoveVoter(103), (103,), "0 → 0"),
         (RemoveVoter(102), (103,), "0 → no majority"),
@@ -93,8 +98,54 @@ async def test_a_removal_warns_about_the_leader_and_about_brokers_that_know_no_o
 
     of_leader, of_follower = [" ".join((await executor.plan(RemoveVoter(n))).warnings) for n in (101, 102)]
 
-    for warning in ("is the leader", "names none of the remaining voters"):
+    for warning in ("is the leader", "names none of the remaining"):
         assert (warning in of_leader, warning in of_follower) == (True, False)
+
+
+async def test_a_removal_warns_about_brokers_whose_only_other_voter_is_down(
+    cluster: LittleQuorum, executor: ChangeExecutor
+) -> None:
+    cluster.voters, cluster.silent_ms = {101, 102, 103, 104}, {102: DOWN_MS}
+    cluster.bootstrap_servers = "c101:9093,c102:9093"
+
+    assert "names none of the remaining" in " ".join((await executor.plan(RemoveVoter(101))).warnings)
+
+
+@pytest.mark.parametrize(
+    ("voter_ms", "observer_ms", "is_replaced"),
+    [(DOWN_MS, 0, True), (0, DOWN_MS, False), (0, 0, False)],
+    ids=["new disk", "previous disk", "two processes"],
+)
+async def test_only_a_replaced_voter_is_to_be_removed_for_another_disk(
+    cluster: LittleQuorum, executor: ChangeExecutor, voter_ms: int, observer_ms: int, *, is_replaced: bool
+) -> None:
+    cluster.silent_ms, cluster.other_disks = {103: voter_ms}, {103: observer_ms}
+
+    with pytest.raises(RequestError) as caught:
+        await executor.plan(AddVoter(103, topic_id_text(OTHER_DISK.bytes)))
+
+    assert caught.value.code == ErrorCode.DUPLICATE_VOTER
+    assert ("ktui quorum remove 103" in str(caught.value)) is is_replaced
+
+
+@pytest.mark.parametrize("is_committed", [False, True])
+@pytest.mark.parametrize("code", [ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER])
+async def test_an_unacknowledged_change_is_done_only_once_the_new_voters_are_committed(
+    cluster: LittleQuorum, executor: ChangeExecutor, code: ErrorCode, *, is_committed: bool
+) -> None:
+    def append_and_fail(_: object) -> dict[str, object]:
+        cluster.voters.remove(103)
+        cluster.high_watermark = LOG_END if is_committed else LOG_END - 1
+        return {"error_code": code}
+
+    cluster.admin.link.answers[ApiKey.REMOVE_RAFT_VOTER] = append_and_fail
+    applying = executor.apply(await executor.plan(RemoveVoter(103)), typed="yes")
+
+    if is_committed:
+        assert (await applying).is_done
+    else:
+        with pytest.raises(UnknownOutcomeError):
+            await applying
 
 
 async def test_an_addition_sends_the_registered_listener_and_the_observers_directory_id(
