@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.model import (
@@ -57,6 +58,7 @@ COLUMNS: Final = (
     ColumnSpec("reason", "NOTE", 30, min_width=20, grow=True, rank=2),
     ColumnSpec("directory", "DIRECTORY ID", 22, rank=3),
 )
+_RANKS_WITH_TWO_DISKS: Final = {"directory": 0, "age": 1, "endpoint": 2, "offset": 3, "reason": 4}
 _SILENT: Final = (NodeCondition.DOWN, NodeCondition.NOT_RESPONDING)
 _REPLACED_VOTER: Final = "has a new disk; does not vote"
 MISSING_SYMBOL: Final = BROKER_STATE_SYMBOLS[BrokerState.MISSING]
@@ -65,6 +67,15 @@ _SERVER_SYMBOLS: Final = {
     False: (MISSING_SYMBOL, Tone.BAD),
     None: (UNKNOWN, Tone.MUTED),
 }
+
+
+def _columns(snapshot: ClusterSnapshot) -> tuple[ColumnSpec, ...]:
+    """Return the columns. If a node has two rows, the directory ID is kept, because only it tells them apart."""
+    quorum = snapshot.quorum
+    nodes = [] if quorum is None else [replica.id for replica in (*quorum.voters, *quorum.observers)]
+    if len(set(nodes)) == len(nodes):
+        return COLUMNS
+    return tuple(replace(each, rank=_RANKS_WITH_TWO_DISKS.get(each.key, each.rank)) for each in COLUMNS)
 
 
 def rows(

@@ -23,7 +23,7 @@ from ktui.tui.views.table_view import TableView
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT
 from ktui.widgets.tables.rows import RowModel, TupleModel
-from ktui.widgets.text.cells import Line, TextRun, Tone
+from ktui.widgets.text.cells import ColumnSpec, Line, TextRun, Tone
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import LiveCluster
@@ -72,6 +72,9 @@ class QuorumView(TableView):
     def content(self) -> Sequence[Widget]:
         return (self._summary_panel, self.table, self._history_panel)
 
+    def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
+        return quorum._columns(self.state.snapshot)
+
     def build(self) -> Steps[RowModel]:
         """Build a row for each voter and observer."""
         yield from ()
@@ -79,6 +82,7 @@ class QuorumView(TableView):
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows and resize the table and the leader history to fit them."""
+        self._fit_columns()
         super().show_model(model)
         self._update_layout()
 

@@ -9,7 +9,7 @@ from uuid import UUID
 from ktui.adapters.cluster.model import Quorum
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from tests.adapters.changes.little_quorum import LittleQuorum
-from tests.support.broker_faults import replica
+from tests.support.broker_faults import NEW_DISK, OLD_DISK, cluster, replaced_voter, replica
 from tests.tui.harness import console
 from tests.tui.views.administration import SNAPSHOT, Stage, opened
 
@@ -37,3 +37,17 @@ async def test_the_selected_voter_is_removed_and_a_typed_controller_is_added(tmp
         await ui.until(lambda: "Added controller 104" in ui.text)
 
     assert little.voters == {101, 103, 104}
+
+
+async def test_a_narrow_screen_shows_directory_ids_while_a_node_has_two_disks() -> None:
+    async with console(cluster(), size=(80, 24)) as ui:
+        await ui.press("9")
+        assert "DIRECTORY ID" not in ui.text
+
+        ui.feed.give(snapshot=replaced_voter())
+        await ui.until(lambda: "DIRECTORY ID" in ui.text)
+
+        rows = [line.split() for line in ui.text.splitlines()]
+        disks = [(row[1], row[-1]) for row in rows if row[:1] == ["103"]]
+        assert disks == [("voter", OLD_DISK), ("observer", NEW_DISK)]
+        assert "remove voter" not in ui.text
