@@ -16,6 +16,7 @@ from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.executor import ChangeExecutor, ChangePaths
 from ktui.adapters.changes.waiting import WaitPolicy
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.groups.model import LagStatus
@@ -82,6 +83,22 @@ async def test_offsets_are_set_after_each_was_shown(stage: Stage) -> None:
         await ui.press("enter")
         await ui.until(lambda: "Reset the offsets of billing in 2 partitions." in ui.text)
         assert list(stage.groups.offsets["billing"].values()) == [7, 7]
+
+
+async def test_a_share_group_is_reset_from_its_acknowledged_position(stage: Stage) -> None:
+    stage.groups.types["billing"] = "share"
+    stage.groups.share_lags = {("orders", 0): 0, ("orders", 1): 6}
+    async with on_billing(stage) as ui:
+        await opened(ui, "R")
+        await ui.press("left", "ctrl+s")
+        await ui.until(lambda: "orders 0   10 → 0" in ui.text)
+        assert "acknowledgements" in ui.text
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: "Reset the offsets of billing in 2 partitions." in ui.text)
+
+    assert list(stage.groups.offsets["billing"].values()) == [0, 0]
+    assert [api for api, _ in stage.groups.admin.link.changes] == [ApiKey.ALTER_SHARE_GROUP_OFFSETS]
 
 
 async def test_the_plan_waits_until_the_members_are_gone(

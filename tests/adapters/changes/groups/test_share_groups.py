@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 import pytest
 
-from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
+from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget, reset_from_file
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -44,6 +44,27 @@ async def moves_of(operator_of: Make, change: ResetOffsets) -> list[tuple[int | 
 async def test_a_partition_without_lag_is_at_its_end_whatever_its_start_offset(operator_of: Make) -> None:
     assert await moves_of(operator_of, TO_EARLIEST) == [(10, 0), (4, 0)]
     assert await moves_of(operator_of, ResetOffsets("billing", ResetTarget.SHIFT, -2)) == [(10, 8), (4, 2)]
+
+
+@pytest.mark.parametrize(
+    ("change", "offsets"),
+    [
+        (ResetOffsets("billing", ResetTarget.TIME, 6), {FIRST: 6, SECOND: 6}),
+        (ResetOffsets("billing", ResetTarget.TIME, 5_000), {FIRST: 10, SECOND: 10}),
+        (reset_from_file("billing", "offsets.csv", {FIRST: 2, SECOND: 99}), {FIRST: 2, SECOND: 10}),
+        (reset_from_file("billing", "offsets.csv", {SECOND: 1}), {FIRST: 0, SECOND: 1}),
+    ],
+    ids=["time", "time after the last record", "file beyond the end", "file with one partition"],
+)
+async def test_a_reset_by_time_or_from_a_file_sets_start_offsets_within_the_log(
+    groups: LittleGroups, operator_of: Make, change: ResetOffsets, offsets: Mapping[tuple[str, int], int]
+) -> None:
+    operator = operator_of()
+
+    assert (await operator.apply(await operator.plan(change), typed="yes")).is_done
+
+    assert groups.offsets["billing"] == offsets
+    assert [api for api, _ in groups.admin.link.changes] == [ApiKey.ALTER_SHARE_GROUP_OFFSETS]
 
 
 async def test_a_partition_at_the_target_is_reset_to_discard_later_acknowledgements(
