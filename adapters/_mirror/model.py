@@ -38,6 +38,8 @@ class Readiness(StrEnum):
     """Whether a group can continue on the target, or why not. Scripts rely on the values."""
 
     READY = "ready"
+    SYNCED = "offsets-synced"
+    """The target shows no obstacle, but the source was not read, so records may be uncopied."""
     NO_CHECKPOINT = "no-checkpoint"
     """MirrorMaker has not translated the group's offsets."""
     NOT_SYNCED = "not-synced"
@@ -46,6 +48,8 @@ class Readiness(StrEnum):
     """The group has members on the target, so MirrorMaker does not update its offsets."""
     AHEAD = "ahead-on-target"
     """The group would skip records that it has not consumed, usually after a rewind on the source."""
+    OUT_OF_RANGE = "offset-out-of-range"
+    """The copy does not have the group's offset, so `auto.offset.reset` would decide where it continues."""
     UNCOPIED = "records-not-copied"
     UNMIRRORED = "topic-not-mirrored"
     UNKNOWN = "unknown"
@@ -64,7 +68,8 @@ class StandbyGroup:
 
     @property
     def is_ready(self) -> bool | None:
-        return None if self.readiness is Readiness.UNKNOWN else self.readiness is Readiness.READY
+        is_undecided = self.readiness in (Readiness.UNKNOWN, Readiness.SYNCED)
+        return None if is_undecided else self.readiness is Readiness.READY
 
 
 @frozen

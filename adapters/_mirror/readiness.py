@@ -14,6 +14,7 @@ from ktui.adapters._mirror.model import Readiness, StandbyGroup
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState
 from ktui.adapters._mirror.topics import FlowProgress
+from ktui.adapters._topic_diff.compare import DifferenceKind
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster._mirror_topics import is_mirror_topic, remote_topic
 from ktui.adapters.records.decoding._mirror_records import Checkpoint
@@ -21,8 +22,8 @@ from ktui.adapters.records.decoding._mirror_records import Checkpoint
 _IN_FLIGHT_S: Final = 90.0
 """The age up to which a running flow's lag is normal. By default, MirrorMaker stores its positions once a minute."""
 _WORST_FIRST: Final = (
-    Readiness.ACTIVE, Readiness.NO_CHECKPOINT, Readiness.NOT_SYNCED, Readiness.AHEAD, Readiness.UNCOPIED,
-    Readiness.UNMIRRORED, Readiness.UNKNOWN, Readiness.READY,
+    Readiness.ACTIVE, Readiness.NO_CHECKPOINT, Readiness.NOT_SYNCED, Readiness.OUT_OF_RANGE, Readiness.AHEAD,
+    Readiness.UNCOPIED, Readiness.UNMIRRORED, Readiness.UNKNOWN, Readiness.READY,
 )  # fmt: skip
 
 
@@ -44,6 +45,9 @@ class FailoverForecast:
         self._progress = progress
         self._on_target = on_target
         self._is_running = is_running
+        self._deleted = {topic.name for topic in progress.topics if topic.is_deleted}
+        weaknesses = (weakness for topic in progress.topics for weakness in topic.weaknesses)
+        self._without_copy = {one.topic for one in weaknesses if one.kind is DifferenceKind.MISSING}
         originals = {copy: name for name, copy in flow.copies.items()}
         self._checkpoints: defaultdict[str, dict[TopicPartition, Checkpoint]] = defaultdict(dict)
         for checkpoint in flow.incoming.checkpoints or ():
@@ -60,17 +64,24 @@ class FailoverForecast:
             elif (group := on_source.get(name)) is None:
                 if checkpoints:
                     yield StandbyGroup(name, Readiness.UNKNOWN)
-            elif any(topic in self._flow.copies for topic, _ in group.offsets):
-                yield self._judge(name, group.offsets)
+            else:
+                committed = {**dict.fromkeys(filter(self._may_be_hidden, checkpoints)), **group.offsets}
+                if any(topic in self._flow.copies for topic, _ in committed):
+                    yield self._judge(name, committed)
 
-    def _judge(self, name: str, committed: Mapping[TopicPartition, int]) -> StandbyGroup:
+    def _may_be_hidden(self, key: TopicPartition) -> bool:
+        """Return whether ACLs may hide a source topic, whose committed offsets Kafka then omits silently."""
+        state = self._progress.partitions.get((key[0], 0))
+        return key[0] not in self._deleted and (state is None or state.source is None)
+
+    def _judge(self, name: str, committed: Mapping[TopicPartition, int | None]) -> StandbyGroup:
         standby = self._on_target.get(name)
         if standby is None:
             return StandbyGroup(name, Readiness.UNKNOWN)
         outcomes = [
             (key[0], self._judge_partition(name, key, offset, standby))
             for key, offset in committed.items()
-            if self._must_be_mirrored(key[0])
+            if not is_mirror_topic(key[0])
         ]
         states = {outcome.readiness for _, outcome in outcomes}
         worst = (
@@ -83,19 +94,28 @@ class FailoverForecast:
             return StandbyGroup(name, worst)
         duplicates = _total([outcome.duplicates for _, outcome in outcomes])
         missed = _total([outcome.missed for _, outcome in outcomes])
+        if not self._progress.has_source:  # Only the source can show that no record is uncopied.
+            worst, missed = Readiness.SYNCED if worst is Readiness.READY else worst, missed or None
         return StandbyGroup(name, worst, duplicates, missed, tuple(topics))
 
-    def _must_be_mirrored(self, topic: str) -> bool:
-        """Return False for a topic that came from the target, which MirrorMaker does not copy back."""
-        alias = self._flow.target_alias
-        return not is_mirror_topic(topic) and (alias is None or not topic.startswith(remote_topic(alias, "")))
+    def _judge_unmirrored(self, key: TopicPartition, standby: GroupOffsets) -> _Outcome:
+        """Judge a topic that the flow does not copy. If it came from the target, the group moves to the original."""
+        topic, alias = key[0], self._flow.target_alias
+        original = topic if alias is None else topic.removeprefix(remote_topic(alias, ""))
+        if original == topic:
+            return _Outcome(Readiness.UNMIRRORED, duplicates=0)
+        has_offset = (original, key[1]) in standby.offsets
+        return _Outcome(Readiness.UNKNOWN if has_offset else Readiness.NO_CHECKPOINT)
 
     def _judge_partition(
-        self, group: str, key: TopicPartition, committed: int, standby: GroupOffsets
+        self, group: str, key: TopicPartition, committed: int | None, standby: GroupOffsets
     ) -> _Outcome:
         if key[0] not in self._flow.copies:
-            return _Outcome(Readiness.UNMIRRORED, duplicates=0)
+            return self._judge_unmirrored(key, standby)
         state, checkpoint = self._progress.partitions.get(key), self._checkpoints.get(group, {}).get(key)
+        may_have_hidden_copy = (state is None or state.copy is None) and key[0] not in self._without_copy
+        if committed is None or may_have_hidden_copy:
+            return _Outcome(Readiness.UNKNOWN)
         resumes_at = standby.offsets.get((self._flow.copies[key[0]], key[1]))
         if state is not None and _needs_no_offset(state, committed):
             counts: tuple[int, int] | None = (0, 0)
@@ -103,12 +123,15 @@ class FailoverForecast:
             if checkpoint is None and self._flow.incoming.checkpoints is not None:
                 return _Outcome(Readiness.NO_CHECKPOINT)
             return _Outcome(Readiness.NOT_SYNCED)
+        elif state is not None and _is_out_of_range(state, committed, resumes_at):
+            return _Outcome(Readiness.OUT_OF_RANGE)
         else:
             counts = state and count_overlap(state, committed, resumes_at, checkpoint)
-        uncopied = self._count_uncopied(key, committed)
-        if counts is None or uncopied is None:
+        if counts is None:
             return _Outcome(Readiness.UNKNOWN)
         duplicates, skipped = counts
+        if (uncopied := self._count_uncopied(key, committed)) is None:
+            return _Outcome(Readiness.AHEAD if skipped else Readiness.UNKNOWN, duplicates)
         readiness = Readiness.AHEAD if skipped else Readiness.UNCOPIED if uncopied else Readiness.READY
         return _Outcome(readiness, duplicates, skipped + uncopied)
 
@@ -118,15 +141,29 @@ class FailoverForecast:
             return 0
         if (backlog := self._progress.backlogs.get(key)) is None:
             return None
-        if self._is_running and (backlog.age_s or 0.0) <= _IN_FLIGHT_S:
-            return 0
-        return len(range(max(committed, backlog.offsets.start), backlog.offsets.stop))
+        unconsumed = len(range(max(committed, backlog.offsets.start), backlog.offsets.stop))
+        if not unconsumed or not self._is_running:
+            return unconsumed
+        if backlog.age_s is None:
+            return None
+        return 0 if backlog.age_s <= _IN_FLIGHT_S else unconsumed
 
 
 def _needs_no_offset(state: PartitionState, committed: int) -> bool:
     """Return whether the copy is empty, and the group has consumed nothing that will still be copied."""
     source, copy = state.source, state.copy
     return source is not None and copy is not None and copy.end == 0 and committed <= source.first
+
+
+def _is_out_of_range(state: PartitionState, committed: int, resumes_at: int) -> bool:
+    """Return whether the target would reset the group's offset, unless the copy is empty and nothing is at stake."""
+    copy, next_offset = state.copy, state.next_offset
+    if copy is None or copy.first <= resumes_at <= copy.end:
+        return False
+    unconsumed_from = max(committed, state.source.first if state.source else 0)
+    return not (
+        resumes_at < copy.first == copy.end and next_offset is not None and next_offset <= unconsumed_from
+    )
 
 
 def count_overlap(

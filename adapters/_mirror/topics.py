@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 from ktui.adapters._mirror.model import MirroredTopic
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState, count_lost
-from ktui.adapters._topic_diff.compare import Comparison, Difference, DifferenceKind, compare_topics
+from ktui.adapters._topic_diff.compare import Comparison, Difference, compare_topics
 from ktui.adapters._topic_diff.safety import is_weaker
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters._topic_diff.unchecked import Unchecked
@@ -62,11 +62,10 @@ async def read_progress(
     backlogs = {} if source is None else await _read_backlogs(source, partitions, unchecked)
     topics = []
     for name, copy in flow.copies.items():
-        kinds = {difference.kind for difference in differences[name]}
         topic = MirroredTopic(
             name,
             copy,
-            is_deleted=DifferenceKind.EXTRA in kinds,
+            is_deleted=name in comparison.absent_on_source,
             last_copy_age_s=_last_copy_age_s(states[name]),
             weaknesses=tuple(filter(is_weaker, differences[name])),
         )

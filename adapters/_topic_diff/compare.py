@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import Final, NamedTuple
 
@@ -43,6 +43,8 @@ class Comparison(NamedTuple):
 
     differences: tuple[Difference, ...]
     source_configs: Mapping[str, Configs]
+    absent_on_source: Container[str] = ()
+    """The topics that the source confirms it does not have, whether or not the target has them."""
 
 
 def select_topics(source: Side, target: Side, patterns: Sequence[str]) -> list[str]:
@@ -57,13 +59,13 @@ async def compare_topics(
     """Compare each source topic in `pairs` with the target topic that it maps to."""
     found = {name: (source.topics.get(name), target.topics.get(other)) for name, other in pairs.items()}
     shared = {name: (left, right) for name, (left, right) in found.items() if left and right}
-    (left_configs, right_configs), (extra, missing) = await gather_pair(
+    (left_configs, right_configs), (absent, missing) = await gather_pair(
         gather_pair(
             _known_configs(source, list(shared), unchecked),
             _known_configs(target, [pairs[name] for name in shared], unchecked),
         ),
         gather_pair(
-            _absent(source, [name for name, (left, right) in found.items() if right and not left], unchecked),
+            _absent(source, [name for name, (left, _) in found.items() if not left], unchecked),
             _absent(
                 target,
                 [pairs[name] for name, (left, right) in found.items() if left and not right],
@@ -73,7 +75,7 @@ async def compare_topics(
     )
     differences: list[Difference] = []
     for name, other in sorted(pairs.items()):
-        if name in extra:
+        if name in absent and found[name][1]:
             differences.append(Difference(name, DifferenceKind.EXTRA))
         elif other in missing:
             differences.append(Difference(name, DifferenceKind.MISSING))
@@ -82,7 +84,7 @@ async def compare_topics(
             if name in left_configs and other in right_configs:
                 configs = left_configs[name], right_configs[other]
                 differences += _compare_configs(name, *configs, (source.name, target.name), unchecked)
-    return Comparison(tuple(differences), left_configs)
+    return Comparison(tuple(differences), left_configs, absent)
 
 
 async def _known_configs(side: Side, names: Sequence[str], unchecked: Unchecked) -> dict[str, Configs]:

@@ -42,6 +42,7 @@ pytestmark = [
 SIZES: Final = {"orders": 1_000, "events": 1_000, "trimmed": 1_000, "recreated": 50, "stamped": 10}
 TOPICS: Final = ",".join((*SIZES, "payments", "empty"))
 IDENTITY: Final = {"replication.policy.class": "org.apache.kafka.connect.mirror.IdentityReplicationPolicy"}
+READY_BY_STATE: Final = {"ready": True, "offsets-synced": None, "unknown": None}
 Json = dict[str, Any]
 
 
@@ -59,7 +60,7 @@ class Status:
 
     def group(self, name: str) -> tuple[str | None, int | None, int | None]:
         found = next((group for group in self.flow["groups"] if group["group"] == name), {})
-        assert not found or found["ready"] is {"ready": True, "unknown": None}.get(found["state"], False)
+        assert not found or found["ready"] is READY_BY_STATE.get(found["state"], False)
         return found.get("state"), found.get("duplicates"), found.get("missed")
 
     @property
@@ -286,9 +287,8 @@ def test_the_target_alone_shows_the_flow_but_no_lag(outage: Outage) -> None:
 def test_a_consumer_reads_exactly_the_predicted_duplicates(outage: Outage) -> None:
     duplicates = sum(number < 1_800 for number in outage.consumed)
     assert duplicates > 0
-    assert (
-        outage.restarted.group("billing") == outage.source_down.group("billing") == ("ready", duplicates, 0)
-    )
+    assert outage.restarted.group("billing") == ("ready", duplicates, 0)
+    assert outage.source_down.group("billing") == ("offsets-synced", duplicates, None)
     assert Counter(outage.consumed[duplicates:]) == Counter(range(1_800, 2_000))
 
 

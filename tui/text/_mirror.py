@@ -18,6 +18,10 @@ NO_FLOW_ADVICE: Final = (
 )
 _GROUP_TEXTS: Final = {
     Readiness.READY: ("ready", "The group has offsets on the target, and would skip no copied record."),
+    Readiness.SYNCED: (
+        "offsets synced",
+        "The group can continue on the target. Without the source, the records that it would miss are unknown.",
+    ),
     Readiness.NO_CHECKPOINT: (
         "no checkpoint",
         "MirrorMaker has not translated the group's offsets. Check its groups and groups.exclude settings.",
@@ -33,6 +37,10 @@ _GROUP_TEXTS: Final = {
     Readiness.AHEAD: (
         "ahead on target",
         "The group would skip records, because MirrorMaker does not sync a rewind. Reset its offsets on the target.",
+    ),
+    Readiness.OUT_OF_RANGE: (
+        "offset out of range",
+        "The copy lacks the group's offset, so auto.offset.reset would apply. Check the copy's retention.",
     ),
     Readiness.UNCOPIED: (
         "records not copied",
@@ -66,8 +74,9 @@ def describe_flow(flow: Flow) -> str:
     if lossy := sum(topic.has_loss for topic in flow.topics):
         parts.append(f"{counted(lossy, 'topic')} lost records")
     if flow.groups:
-        ready = sum(group.is_ready is True for group in flow.groups)
-        parts.append(f"{number(ready)} of {counted(len(flow.groups), 'group')} ready")
+        best, label = (Readiness.READY, "ready") if flow.has_source else (Readiness.SYNCED, "synced")
+        count = sum(group.readiness is best for group in flow.groups)
+        parts.append(f"{number(count)} of {counted(len(flow.groups), 'group')} {label}")
     return f"{flow.source} → {flow.target}: {', '.join(parts)}"
 
 
@@ -122,4 +131,6 @@ def group_advice(group: StandbyGroup) -> str:
 
 
 def group_tone(group: StandbyGroup) -> Tone:
+    if group.readiness is Readiness.SYNCED:
+        return Tone.NORMAL
     return {True: Tone.GOOD, False: Tone.WARN, None: Tone.MUTED}[group.is_ready]

@@ -10,16 +10,18 @@ import pytest
 from ktui.adapters._mirror.evidence import CopiedOffset, IncomingFlow
 from ktui.adapters._mirror.followers import SyncHistory
 from ktui.adapters._mirror.groups import ClusterGroups, GroupOffsets
-from ktui.adapters._mirror.model import Readiness
+from ktui.adapters._mirror.model import MirroredTopic, Readiness
 from ktui.adapters._mirror.pairing import PairedFlow
 from ktui.adapters._mirror.progress import PartitionState, count_lost
 from ktui.adapters._mirror.readiness import FailoverForecast, count_overlap
 from ktui.adapters._mirror.topics import Backlog, FlowProgress
-from ktui.adapters.client.types import OffsetRange
+from ktui.adapters._topic_diff.compare import Difference, DifferenceKind
+from ktui.adapters.client.types import OffsetRange, TopicPartition
 from ktui.adapters.records.decoding._mirror_records import Checkpoint
 from tests.support.mirror_records import sync_record
 
-KEY = ("t", 0)
+KEY, COPY = ("t", 0), ("a.t", 0)
+NO_BACKLOG = Backlog(range(0), 0.0)
 
 
 def state(
@@ -114,7 +116,7 @@ def forecast(standby: GroupOffsets | None, *, backlog_age_s: float = 0.0, is_com
     judge = FailoverForecast(
         PairedFlow("a", "b", incoming, {}, {"t": "a.t"}), progress, on_target, is_running=True
     )
-    (group,) = judge.groups(ClusterGroups({"g": GroupOffsets({KEY: 50, ("b.t", 0): 7}, True)}, True))
+    (group,) = judge.groups(ClusterGroups({"g": GroupOffsets({KEY: 50, ("heartbeats", 0): 7}, True)}, True))
     return group.readiness, group.duplicates, group.missed
 
 
@@ -145,3 +147,75 @@ def test_an_empty_copy_needs_an_offset_only_if_the_group_has_consumed_records(co
     judge = FailoverForecast(flow, progress, ClusterGroups({}, True), is_running=True)
     (group,) = judge.groups(ClusterGroups({"g": GroupOffsets({KEY: committed}, True)}, True))
     assert group.readiness is expected
+
+
+def judge(
+    partitions: dict[TopicPartition, PartitionState],
+    on_source: dict[TopicPartition, int] | None,
+    on_target: dict[TopicPartition, int],
+    *,
+    backlog: Backlog = NO_BACKLOG,
+    topics: tuple[MirroredTopic, ...] = (),
+):
+    """Judge a group of a running flow, whose checkpoints translate offset 50 of each partition to 40."""
+    copies = {topic: f"a.{topic}" for topic, _ in partitions}
+    incoming = IncomingFlow(checkpoints=[Checkpoint("g", copy, 0, 50, 40) for copy in copies.values()])
+    backlogs = {key: backlog for key, partition in partitions.items() if partition.source}
+    progress = FlowProgress(topics, partitions, backlogs, has_source=on_source is not None)
+    standby = ClusterGroups({"g": GroupOffsets(on_target, False)}, True)
+    forecast = FailoverForecast(
+        PairedFlow("a", "b", incoming, {}, copies), progress, standby, is_running=True
+    )
+    source = None if on_source is None else ClusterGroups({"g": GroupOffsets(on_source, True)}, True)
+    (group,) = forecast.groups(source)
+    return group.readiness, group.is_ready, group.duplicates, group.missed
+
+
+COPIED = state(99, [(0, 0)], (0, 100), 100)
+UNKNOWN = (Readiness.UNKNOWN, None, None, None)
+
+
+def test_without_the_source_the_duplicates_are_known_but_the_missed_records_are_not():
+    partitions = {KEY: state(99, [], None, 100)}
+    assert judge(partitions, None, {COPY: 40}) == (Readiness.SYNCED, None, 10, None)
+    assert judge(partitions, None, {COPY: 90}) == (Readiness.AHEAD, False, 0, 40)
+
+
+def test_uncopied_records_of_unknown_age_are_not_taken_to_be_in_flight():
+    partitions, backlog = {KEY: state(99, [(0, 0)], (0, 110), 100)}, Backlog(range(100, 110), None)
+    assert judge(partitions, {KEY: 50}, {COPY: 40}, backlog=backlog) == (Readiness.UNKNOWN, None, 10, None)
+    assert judge(partitions, {KEY: 110}, {COPY: 100}, backlog=backlog)[0] is Readiness.READY
+
+
+@pytest.mark.parametrize(
+    ("copy", "committed", "expected"),
+    [
+        pytest.param((45, 100), 50, Readiness.OUT_OF_RANGE, id="the offset has expired"),
+        pytest.param((100, 100), 50, Readiness.OUT_OF_RANGE, id="unconsumed records have expired"),
+        pytest.param((0, 30), 50, Readiness.OUT_OF_RANGE, id="the copy was truncated"),
+        pytest.param((100, 100), 100, Readiness.READY, id="only consumed records have expired"),
+    ],
+)
+def test_an_offset_outside_the_copy_is_not_ready(copy, committed, expected):
+    partitions = {KEY: COPIED._replace(copy=OffsetRange(*copy))}
+    assert judge(partitions, {KEY: committed}, {COPY: 40})[0] is expected
+
+
+def test_offsets_on_a_topic_that_the_source_hides_are_unknown_unless_it_was_deleted():
+    partitions = {KEY: COPIED, ("secret", 0): COPIED._replace(source=None)}
+    assert judge(partitions, {KEY: 50}, {COPY: 40}) == judge(partitions, {}, {COPY: 40}) == UNKNOWN
+    deleted = (MirroredTopic("secret", "a.secret", is_deleted=True),)
+    assert judge(partitions, {KEY: 50}, {COPY: 40}, topics=deleted) == (Readiness.READY, True, 10, 0)
+
+
+def test_offsets_on_a_copy_that_the_target_hides_are_unknown_unless_it_is_missing():
+    partitions = {KEY: COPIED._replace(copy=None)}
+    assert judge(partitions, {KEY: 50}, {}) == UNKNOWN
+    missing = (MirroredTopic("t", "a.t", weaknesses=(Difference("t", DifferenceKind.MISSING),)),)
+    assert judge(partitions, {KEY: 50}, {}, topics=missing)[0] is Readiness.NOT_SYNCED
+
+
+def test_a_group_that_consumes_a_copy_from_the_target_is_not_known_to_be_ready():
+    on_source = {KEY: 50, ("b.t", 0): 7}
+    assert judge({KEY: COPIED}, on_source, {COPY: 40})[0] is Readiness.NO_CHECKPOINT
+    assert judge({KEY: COPIED}, on_source, {COPY: 40, KEY: 3}) == UNKNOWN

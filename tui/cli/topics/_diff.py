@@ -31,7 +31,7 @@ async def diff_topics(
     async with AsyncExitStack() as stack:
         sides = await gather_pair(open_named(stack, source), open_named(stack, target))
         names = select_topics(*sides, patterns)
-        differences, _ = await compare_topics(*sides, {name: name for name in names}, unchecked)
+        differences = (await compare_topics(*sides, {name: name for name in names}, unchecked)).differences
     for pattern in patterns:
         if not any(matches(pattern, name) for name in names):
             unchecked.add(f"'{pattern}'", "either cluster", "no topic that you may describe matches it")
