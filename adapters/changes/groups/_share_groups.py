@@ -6,7 +6,7 @@ where the group is. Only the coordinator's lag counts the acknowledged records t
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import NamedTuple
 
@@ -18,6 +18,7 @@ from ktui.adapters.changes.groups.coordinators import (
     reject_active_group,
     require_group,
 )
+from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
 from ktui.adapters.client.types import TopicPartition
@@ -74,6 +75,14 @@ async def read_positions(
         if offsets[key] + (lag or 0) < ends[key]:
             inexact.add(key)
     return SharePositions(offsets, frozenset(inexact))
+
+
+async def current_offsets(
+    admin: AdminClient, group: CurrentGroup, keys: Iterable[TopicPartition]
+) -> Mapping[TopicPartition, int]:
+    """Return the offset before which all records are acknowledged, for these partitions. Raises AdapterError."""
+    ranges = all_values(await admin.client.offset_ranges(list(keys)))
+    return (await read_positions(admin, group, {key: found.end for key, found in ranges.items()})).offsets
 
 
 def reset_warnings(positions: SharePositions) -> Iterator[str]:

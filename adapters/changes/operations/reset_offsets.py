@@ -267,10 +267,8 @@ async def _client_warnings(
 async def _has_share_group_moved(admin: AdminClient, change: ResetOffsets) -> bool:
     """Return whether a share group is at the planned offsets. That proves nothing if it already was before."""
     planned = _new_offsets(change)
-    ranges = all_values(await admin.client.offset_ranges(list(planned)))
-    ends = {key: found.end for key, found in ranges.items()}
-    positions = await _share_groups.read_positions(admin, await require_group(admin, change.group), ends)
-    return positions.offsets == planned and any(move.before != move.after for move in change.moves)
+    offsets = await _share_groups.current_offsets(admin, await require_group(admin, change.group), planned)
+    return offsets == planned and any(move.before != move.after for move in change.moves)
 
 
 async def _fetch_committed_offsets(admin: AdminClient, group: str) -> Mapping[TopicPartition, int]:

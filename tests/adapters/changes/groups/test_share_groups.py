@@ -7,6 +7,7 @@ from collections.abc import Mapping
 import pytest
 
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget, reset_from_file
+from ktui.adapters.changes.operations.delete_group_offsets import DeleteGroupOffsets
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -65,6 +66,13 @@ async def test_a_reset_by_time_or_from_a_file_sets_start_offsets_within_the_log(
 
     assert groups.offsets["billing"] == offsets
     assert [api for api, _ in groups.admin.link.changes] == [ApiKey.ALTER_SHARE_GROUP_OFFSETS]
+
+
+@pytest.mark.usefixtures("groups")
+async def test_a_deletion_lists_the_offsets_that_restore_the_groups_position(operator_of: Make) -> None:
+    planned = (await operator_of().plan(DeleteGroupOffsets("billing", ("orders",)))).change
+    assert isinstance(planned, DeleteGroupOffsets)
+    assert planned.offsets == ((*FIRST, 10), (*SECOND, 4))
 
 
 async def test_a_partition_at_the_target_is_reset_to_discard_later_acknowledgements(
