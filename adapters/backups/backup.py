@@ -24,10 +24,8 @@ from ktui.adapters.backups.verification import Progress
 from ktui.adapters.client._time_lookup.lookup import TimeLookup
 from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, KnownResult, offset_or_end
 from ktui.adapters.client.client import KafkaClient, all_values
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.config_values import ConfigSource
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.cluster.topic_ids import topic_id_text
@@ -212,9 +210,7 @@ async def _read_header(
     client: KafkaClient, topic: TopicDescription, ranges: list[PartitionRange], groups: TopicGroups
 ) -> Header:
     try:
-        described = await client.on_any_broker(
-            ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs_all(link, topic.name)
-        )
+        described = await client.topic_configs(topic.name)
     except AuthorizationError:
         own = inherited = None
     else:

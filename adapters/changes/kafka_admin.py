@@ -33,7 +33,6 @@ from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.produce import may_write_to
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import topic_name_error
@@ -136,15 +135,10 @@ class BrokerAdmin:
             raise unexpected
         return views or [await self.topic(name)]
 
-    async def _describe_topic_configs(self, name: str) -> Mapping[str, ConfigValue]:
-        return await self.client.on_any_broker(
-            ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs_all(link, name)
-        )
-
     async def overrides(self, name: str) -> Mapping[str, str] | None:
         """Return the configs set on the topic itself, or None if the principal may not read them."""
         try:
-            values = await self._describe_topic_configs(name)
+            values = await self.client.topic_configs(name)
         except AuthorizationError:
             return None
         return {
@@ -222,7 +216,7 @@ class BrokerAdmin:
         """Return the topic's effective `max.message.bytes`, usually inherited from the brokers, or None if not
         reported.
         """
-        config = (await self._describe_topic_configs(name)).get("max.message.bytes")
+        config = (await self.client.topic_configs(name)).get("max.message.bytes")
         text = "" if config is None else config.value or ""
         return int(text) if text.isdecimal() else None
 

@@ -16,6 +16,7 @@ from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.client.leaders import LeaderMap, LeaderRequest, unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.requests.api_versions import read_mode
+from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
 from ktui.adapters.client.requests.last_write import max_timestamps
 from ktui.adapters.client.requests.list_offsets import list_offsets, replica_end_offsets
@@ -24,6 +25,11 @@ from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.offsets.chunks import chunk_partitions
 from ktui.adapters.client.requests.offsets.search import search_offsets
+from ktui.adapters.client.requests.topic_configs import (
+    TOPICS_PER_REQUEST,
+    describe_topic_configs,
+    describe_topic_configs_all,
+)
 from ktui.adapters.client.retries import (
     BRIEF_RETRY,
     CONTROLLER_MOVED,
@@ -165,6 +171,20 @@ class KafkaClient:
         if result.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
             return None
         raise result
+
+    async def topic_configs(
+        self, name: str, *, with_documentation: bool = False
+    ) -> Mapping[str, ConfigValue]:
+        """Return all effective configs of one topic. Raises RequestError if the broker refuses."""
+        send = partial(describe_topic_configs_all, name=name, include_documentation=with_documentation)
+        return await self.on_any_broker(ApiKey.DESCRIBE_CONFIGS, send)
+
+    async def configs_of_topics(
+        self, names: Sequence[str], keys: Sequence[str] | None, *, batch: int = TOPICS_PER_REQUEST
+    ) -> dict[str, Mapping[str, ConfigValue] | RequestError]:
+        """Return each topic's values for these keys, or for all if None, or else the topic's error."""
+        send = partial(describe_topic_configs, names=names, keys=keys, batch=batch)
+        return await self.on_any_broker(ApiKey.DESCRIBE_CONFIGS, send)
 
     async def list_offsets(
         self,

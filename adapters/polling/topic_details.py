@@ -12,7 +12,6 @@ from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.leaders import LeaderMap, leader_text
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.client.requests.topic_partitions import describe_partitions_by_topic
 from ktui.adapters.client.types import OffsetRange, TopicPartition
 from ktui.adapters.cluster.model import ReadFailure
@@ -121,10 +120,7 @@ async def _fetch_configs(
 ) -> Mapping[str, Mapping[str, ConfigValue] | AdapterError]:
     """Return all configs or an error for each topic."""
     try:
-        return await client.on_any_broker(
-            ApiKey.DESCRIBE_CONFIGS,
-            lambda link: describe_topic_configs(link, names, None, batch=_TOPICS_PER_REQUEST),
-        )
+        return await client.configs_of_topics(names, None, batch=_TOPICS_PER_REQUEST)
     except AdapterError as error:
         return dict.fromkeys(names, error)
 

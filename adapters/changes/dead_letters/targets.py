@@ -5,15 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field, replace
-from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.dead_letters.letter import times_sent_back
 from ktui.adapters.dead_letters.topic_log import TopicLog
@@ -111,9 +108,8 @@ class TargetTopic:
 
 async def inspect_target(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
     """Build a `TargetTopic` from the configs, permissions and newest records that can be read in a short time."""
-    describe_configs = partial(describe_topic_configs_all, name=topic.name)
     settings, newest, permissions = await asyncio.gather(
-        best_effort(admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe_configs)),
+        best_effort(admin.client.topic_configs(topic.name)),
         best_effort(_sample_newest_records(admin, topic)),
         best_effort(admin.authorized_operations(SubjectKind.TOPIC, topic.name)),
     )

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterable, Callable, Mapping
 from dataclasses import dataclass, field, replace
-from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient, TopicWriter
@@ -26,10 +25,8 @@ from ktui.adapters.changes.topics.remote_metadata import (
     remote_metadata_refusals,
     remote_metadata_warnings,
 )
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -290,8 +287,7 @@ class ProduceOperation(Operation[Produce]):
 
 async def _read_configs(admin: AdminClient, topic: str) -> dict[str, str]:
     """Return the topic's effective configs, or none if they cannot be read."""
-    describe = partial(describe_topic_configs_all, name=topic)
-    configs = await best_effort(admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe))
+    configs = await best_effort(admin.client.topic_configs(topic))
     return {} if configs is UNKNOWN else {name: config.value or "" for name, config in configs.items()}
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
@@ -11,8 +10,6 @@ from ktui.adapters.changes.guard import GuardName, GuardRefusal
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.optional_reads import best_effort, unknown_to_none
 from ktui.adapters.changes.topics.warnings import min_isr_warning
-from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.common.errors import RequestError
@@ -70,10 +67,9 @@ def _warnings(factor: int, min_isr: int | None, is_strict: bool | None) -> Itera
 
 async def _read_min_isrs(admin: AdminClient, topics: Collection[str]) -> dict[str, int]:
     """Return the min ISR of each topic whose configs the principal may read."""
-    describe = partial(describe_topic_configs, names=list(topics), keys=[_MIN_ISR])
     texts = {
         topic: configs[_MIN_ISR].value or ""
-        for topic, configs in (await admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe)).items()
+        for topic, configs in (await admin.client.configs_of_topics(list(topics), [_MIN_ISR])).items()
         if not isinstance(configs, RequestError) and _MIN_ISR in configs
     }
     return {topic: int(text) for topic, text in texts.items() if text.isdecimal()}

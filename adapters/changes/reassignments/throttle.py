@@ -23,7 +23,6 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -123,9 +122,7 @@ async def describe_throttled_replicas(
     """Return each topic's throttled-replica configs, or the error that says why they cannot be read."""
     if not topics:
         return {}
-    response = await admin.client.on_any_broker(
-        ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs(link, topics, REPLICA_CONFIGS)
-    )
+    response = await admin.client.configs_of_topics(topics, REPLICA_CONFIGS)
     return {
         topic: values
         if isinstance(values, RequestError)

@@ -17,7 +17,6 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests._group_configs import describe_group_configs
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.common.errors import ConfigError, NoResponseError
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.fields import Field, OneOf, parse_whole_number, split_lines
@@ -151,12 +150,7 @@ async def read_configs(
     A value that was set dynamically on only that broker is reported as unknown.
     """
     if owner.kind is ConfigResourceType.TOPIC:
-        return await admin.client.on_any_broker(
-            ApiKey.DESCRIBE_CONFIGS,
-            lambda link: describe_topic_configs_all(
-                link, owner.name, include_documentation=with_documentation
-            ),
-        )
+        return await admin.client.topic_configs(owner.name, with_documentation=with_documentation)
     if owner.kind is ConfigResourceType.GROUP:
         describe = partial(describe_group_configs, name=owner.name, include_documentation=with_documentation)
         return await admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe)

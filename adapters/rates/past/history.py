@@ -7,15 +7,12 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
-from functools import partial
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.reader import Fetcher, PartitionReader
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import Topic
@@ -138,10 +135,10 @@ class TrafficHistory:
     async def _read_configs(self, query: TrafficQuery, searches: Searches) -> set[str]:
         """Mark the partitions that are or may be compacted, and return the topics that are known not to be tiered."""
         names = [topic.name for topic in query.topics]
-        send = partial(describe_topic_configs, names=names, keys=(_CLEANUP_POLICY, *_TIERING_CONFIGS))
+        keys = (_CLEANUP_POLICY, *_TIERING_CONFIGS)
         doubts, local = dict.fromkeys(names, Doubt.UNKNOWN_CONFIG), set()
         with suppress(AdapterError):
-            for name, configs in (await self._client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, send)).items():
+            for name, configs in (await self._client.configs_of_topics(names, keys)).items():
                 if isinstance(configs, AdapterError) or _CLEANUP_POLICY not in configs:
                     continue
                 texts = {key: (config.value or "").strip().lower() for key, config in configs.items()}

@@ -11,11 +11,9 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
-from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.client.reader import OffsetOutOfRangeError
-from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import (
@@ -98,9 +96,7 @@ async def sample_keys(
 async def _read_configs(client: KafkaClient, name: str) -> Mapping[str, str]:
     """Return the configs that put the sample in context, or none if they cannot be read."""
     with suppress(AdapterError):
-        response = await client.on_any_broker(
-            ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs(link, [name], _CONFIGS)
-        )
+        response = await client.configs_of_topics([name], _CONFIGS)
         if isinstance(configs := response.get(name), Mapping):
             return {key: config.value for key, config in configs.items() if config.value is not None}
     return {}
