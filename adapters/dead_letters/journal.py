@@ -11,7 +11,6 @@ without that key is in format 1, and its dead letters count as sent to an unknow
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import json
 import os
 from collections.abc import Iterable, Iterator, Mapping
@@ -23,6 +22,7 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from ktui.adapters.client.reader import OffsetOutOfRangeError
+from ktui.adapters.common._file_lock import lock_now
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import AuthorizationError, ConfigError
 from ktui.adapters.dead_letters.letter import LetterId
@@ -173,7 +173,7 @@ class Journal:
         """
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         with path.with_suffix(".lock").open("w") as file:
-            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            lock_now(file.fileno())
             yield
 
     def compact(self, firsts: Mapping[int, int]) -> None:

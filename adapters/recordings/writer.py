@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import errno
-import fcntl
 import os
 import shutil
 import zlib
 from pathlib import Path
 from typing import BinaryIO, Final, Protocol
 
+from ktui.adapters.common._file_lock import lock_now
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, encode_frame, file_header
 from ktui.adapters.recordings.index import ChapterIndex
@@ -256,7 +256,7 @@ def _write_all(file: BinaryIO, data: bytes) -> None:
 def _lock_file(file: BinaryIO, path: Path) -> BinaryIO:
     """Lock `file` exclusively and return it. If it is already locked, close it and raise ConfigError."""
     try:
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        lock_now(file.fileno())
     except OSError as error:
         file.close()
         raise ConfigError(f"{path} is being written by another recorder") from error

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import json
 import logging
 import os
@@ -14,6 +13,7 @@ from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
 from ktui.adapters.changes.audit import default_state_folder
+from ktui.adapters.common._file_lock import lock_now
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.errors import ConfigError
 
@@ -56,7 +56,7 @@ class WatchStateStore:
                 f"cannot save the alert state in {reason}; set XDG_STATE_HOME to another directory"
             ) from None
         try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            lock_now(lock)
         except OSError:
             os.close(lock)
             advice = "stop it, or use a different XDG_STATE_HOME for this process"

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import errno
-import fcntl
 import os
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.common._file_lock import lock_now
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.directories.files import (
     TimestampedFile,
@@ -195,7 +195,7 @@ def _lock_directory(folder: Path) -> int:
         raise PermissionError(errno.EACCES, "the directory is not writable")
     lock = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     try:
-        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        lock_now(lock)
     except OSError:
         os.close(lock)
         raise

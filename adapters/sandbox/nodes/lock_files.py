@@ -7,22 +7,15 @@ import fcntl
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from ktui.adapters.common._file_lock import try_lock
+
 
 @contextlib.contextmanager
 def locked(path: Path, *, on_wait: Callable[[], None] | None = None) -> Iterator[None]:
     """Hold an exclusive lock on `path`. If another process holds it, call `on_wait` once and wait."""
     with path.open("a", encoding="utf-8") as file:
-        if not _try_lock(file.fileno()):
+        if not try_lock(file.fileno()):
             if on_wait:
                 on_wait()
             fcntl.flock(file, fcntl.LOCK_EX)
         yield
-
-
-def _try_lock(descriptor: int) -> bool:
-    """Take an exclusive lock without blocking, and return whether that succeeded."""
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        return False
-    return True

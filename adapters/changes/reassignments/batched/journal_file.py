@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import fcntl
 from collections.abc import AsyncIterator, Callable, Iterator
 from pathlib import Path
 from typing import Final
@@ -22,6 +21,7 @@ from ktui.adapters.changes.reassignments.batched.journal_format import (
     encode_moves,
 )
 from ktui.adapters.changes.reassignments.rollback import save_rollback_file
+from ktui.adapters.common._file_lock import try_lock
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
@@ -127,10 +127,8 @@ async def open_journal(journal: MoveJournal) -> AsyncIterator[JournalFile]:
             journal.path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
             # The lock file is never deleted, because two processes could then lock different files.
             lock = stack.enter_context(journal.path.with_suffix(_LOCK_SUFFIX).open("w"))
-            try:
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            except BlockingIOError:
-                raise JournalLockedError from None
+            if not try_lock(lock.fileno()):
+                raise JournalLockedError
             journal.path.with_suffix(_STOP_SUFFIX).unlink(missing_ok=True)
         file = await asyncio.to_thread(_load, journal)
         await file.save()

@@ -18,6 +18,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from ktui.adapters.common._file_lock import lock_now
 from ktui.adapters.common.exit_hooks import before_exit
 
 DRAIN_S: Final = 2.0
@@ -58,7 +59,7 @@ class FileLock:
         try:
             self._path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
             self.descriptor = os.open(self._path, os.O_RDWR | os.O_CREAT, 0o600)
-            fcntl.flock(self.descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            lock_now(self.descriptor)
         except BlockingIOError:
             self.release()
             return False
