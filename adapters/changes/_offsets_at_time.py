@@ -9,7 +9,7 @@ from ktui.adapters.client._time_lookup.results import InconclusiveLookupError, K
 from ktui.adapters.client.client import KafkaClient, all_values
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import OffsetRange, TopicDescription, TopicPartition
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import kafka_error
 
 
 async def require_offsets_at_time(
@@ -34,5 +34,5 @@ async def require_offsets_at_time(
         results = all_values(await find(filled, at_ms))
     except InconclusiveLookupError as error:
         code = ErrorCode.INVALID_TIMESTAMP
-        raise RequestError(code, code.name, f"{undone}: {error}. Specify an offset instead.") from None
+        raise kafka_error(code, f"{undone}: {error}. Specify an offset instead.") from None
     return offsets | {key: offset_or_end(result, offsets[key]) for key, result in results.items()}

@@ -12,8 +12,9 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.broker_loggers import describe_loggers
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NotSupportedError, RequestError
+from ktui.adapters.common.errors import NotSupportedError
 
 ROOT: Final = "root"
 LEVELS: Final = ("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL")
@@ -34,7 +35,7 @@ async def locate_broker(admin: AdminClient, broker: int) -> int | Address:
         if node.id == broker:
             return Address(node.host, node.port)
     text = f"Broker {broker} is not up. Only a running broker has log levels."
-    raise RequestError(ErrorCode.BROKER_NOT_AVAILABLE, "BROKER_NOT_AVAILABLE", text)
+    raise kafka_error(ErrorCode.BROKER_NOT_AVAILABLE, text)
 
 
 async def read_loggers(admin: AdminClient, broker: int) -> dict[str, str]:

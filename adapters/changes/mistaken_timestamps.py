@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common._request_errors import kafka_error
 
 _EPOCH_DIGITS: Final = (10, 13, 16, 19)
 """The number of digits of an epoch time in seconds, milliseconds, microseconds and nanoseconds."""
@@ -30,6 +30,4 @@ def reject_timestamp_offset(offset: int, ends: Iterable[int], undone: str, optio
     """
     if looks_like_timestamp(offset) and all(offset > end for end in ends):
         text = f"{undone}: offset {offset} is beyond the end of every partition. If it is a timestamp, use {option}."
-        raise RequestError(
-            ErrorCode.OFFSET_OUT_OF_RANGE, error_code_name(ErrorCode.OFFSET_OUT_OF_RANGE), text
-        )
+        raise kafka_error(ErrorCode.OFFSET_OUT_OF_RANGE, text)

@@ -10,6 +10,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common import formats
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 _PROPAGATION_WAIT: Final = WaitPolicy(wait_s=10.0)
@@ -67,14 +68,13 @@ def _topic_missing_error(name: str) -> RequestError:
 def _brokers_disagree_error(name: str) -> RequestError:
     """Return the error for a topic that only some brokers report."""
     text = f"Only some brokers report topic {name}, so it is probably being created or deleted. Nothing was sent."
-    return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+    return kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
 
 
 def topic_recreated_error(name: str, topic_id: bytes | None, other: TopicDescription) -> RequestError:
     """Return the error for a topic that was deleted and recreated since the plan was made."""
-    return RequestError(
+    return kafka_error(
         ErrorCode.UNKNOWN_TOPIC_ID,
-        "UNKNOWN_TOPIC_ID",
         f"Topic {name} (ID {topic_id_text(topic_id)}) was deleted and recreated in the meantime. The new "
         f"topic (ID {format_topic_id(other)}) was not changed.",
     )

@@ -9,6 +9,7 @@ from itertools import chain
 from typing import Any, Final, TypeVar
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, RequestError
 from ktui.adapters.connectors.model import NO_ADDRESS, Connector, deduplicate_clusters, mark_duplicate_names
 from ktui.adapters.connectors.worker import NOT_FOUND, ConnectWorker
@@ -81,8 +82,8 @@ async def find_connector_worker(
         return owners[0]
     if owners:
         urls = " and at ".join(worker.url for worker in owners)
-        raise RequestError(
-            0, "NOT_ONE", f"Connector {name} exists at {urls}. Choose one with --kafka-connect."
+        raise PreconditionError(
+            "NOT_ONE", f"Connector {name} exists at {urls}. Choose one with --kafka-connect."
         )
     for _, result in results:
         if isinstance(result, AdapterError) and not _is_not_found(result):

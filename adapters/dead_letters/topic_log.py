@@ -9,10 +9,11 @@ from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, Protocol, Self
 
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, ReadableRange
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError
 from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.common.steps import StepTimer
@@ -205,8 +206,6 @@ async def _require_topic(brokers: TopicAccess, name: str) -> TopicDescription:
 
 def _unknown_topic_error(message: str) -> RequestError:
     """Create a non-retriable UNKNOWN_TOPIC_OR_PARTITION error with the given message."""
-    error = RequestError(
-        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, error_code_name(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), message
-    )
+    error = kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
     error.is_retriable = False
     return error

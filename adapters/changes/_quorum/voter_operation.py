@@ -20,6 +20,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode, Quorum
 from ktui.adapters.cluster.problems._quorum_replicas import is_dynamic, replicas_of
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.parsing.fields import Field, FieldTimeContext, parse_whole_number
 from ktui.frozen import frozen
@@ -111,7 +112,7 @@ class VoterOperation(Operation[V]):
         return f"{self.not_done_text(change).capitalize()}: {reason}."
 
     def _error(self, change: V, code: ErrorCode, reason: str) -> RequestError:
-        return RequestError(code, code.name, self._failure(change, reason))
+        return kafka_error(code, self._failure(change, reason))
 
     async def _send(
         self, context: ApplyContext, change: V, sending: Awaitable[ChangeResult], done: str

@@ -17,7 +17,8 @@ from ktui.adapters.changes.evidence import ChangeEvidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import NothingToDoError, RequestError
+from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common.errors import NothingToDoError
 from ktui.adapters.connectors.model import STOPPED, Connector
 from ktui.adapters.connectors.offsets import SourceOffset
 from ktui.aliases import method_aliases
@@ -52,7 +53,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
         """Raise RequestError unless the connector is stopped."""
         if found.state != STOPPED:
             reason = f"the connector is {found.state.lower()}. Stop it first"
-            raise RequestError(0, "NOT_STOPPED", f"Cannot change the offsets of {found.name}: {reason}.")
+            raise PreconditionError("NOT_STOPPED", f"Cannot change the offsets of {found.name}: {reason}.")
 
     async def plan(self, context: PlanContext, change: C) -> PlanDraft:
         draft = await super().plan(context, change)

@@ -8,12 +8,12 @@ from collections.abc import Collection
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
     ConnectError,
     NoResponseError,
     NothingToDoError,
-    RequestError,
 )
 from ktui.adapters.polling.each_controller import is_node_responding
 
@@ -43,5 +43,5 @@ async def require_live_leaders(client: KafkaClient, topic: str, leaders: Collect
         "it as the leader. An election needs an active controller, so check the quorum or ZooKeeper first."
     )
     if dead:
-        raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
+        raise kafka_error(ErrorCode.LEADER_NOT_AVAILABLE, text)
     raise NothingToDoError(text)

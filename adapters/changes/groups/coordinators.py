@@ -20,6 +20,7 @@ from ktui.adapters.client.protocol.error_codes import (
 )
 from ktui.adapters.client.retries import MAY_FOLLOW_APPEND, error_codes_in
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -275,9 +276,8 @@ def reject_active_group(there: CurrentGroup, undone: str) -> None:
         else f"is in state {description.state}"
     )
     consumers = "the consumer" if len(description.members) == 1 else "the consumers"
-    raise RequestError(
+    raise kafka_error(
         ErrorCode.NON_EMPTY_GROUP,
-        error_code_name(ErrorCode.NON_EMPTY_GROUP),
         f"{undone}: the group {activity}. Stop {consumers} first, because offsets can only be changed while the group "
         "is inactive. A consumer that was killed remains a member until its session times out.",
     )
@@ -287,7 +287,7 @@ def reject_share_group(there: CurrentGroup, undone: str) -> None:
     """Raise RequestError for a share group, which stores a different kind of offsets."""
     if there.listed.type is GroupType.SHARE:
         text = f"{undone}: this operation is not supported for share groups."
-        raise RequestError(ErrorCode.INVALID_REQUEST, error_code_name(ErrorCode.INVALID_REQUEST), text)
+        raise kafka_error(ErrorCode.INVALID_REQUEST, text)
 
 
 def format_group_partition(key: TopicPartition) -> str:

@@ -10,11 +10,11 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import format_group_partition
 from ktui.adapters.changes.optional_reads import UNKNOWN, best_effort
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -96,7 +96,7 @@ async def record_to_skip(
         if records := await stream.first(1, max_reads=_MAX_READS):
             return records[0]
         text = f"{undone}: {_explain_missing_record(stream, where, offset)}"
-    raise RequestError(ErrorCode.INVALID_REQUEST, error_code_name(ErrorCode.INVALID_REQUEST), text)
+    raise kafka_error(ErrorCode.INVALID_REQUEST, text)
 
 
 def _explain_missing_record(stream: RecordStream, where: str, offset: int) -> str:

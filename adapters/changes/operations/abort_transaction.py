@@ -43,6 +43,7 @@ from ktui.adapters.client.requests.write_txn_markers import accepts_alter_permis
 from ktui.adapters.client.retries import NO_RETRY
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -244,7 +245,7 @@ async def _require_hanging(
     """Return the transaction's producer and the coordinator's state for it. Raises GuardError unless it is hanging."""
     if change.partition >= len(topic.partitions):
         text = f"Topic {topic.name} has no partition {change.partition}. Nothing was sent."
-        raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+        raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
     brokers = (await admin.identity()).brokers
     try:
         producers = await _open_producers(admin, change.topic_partition, LeaderMap([topic]))

@@ -37,6 +37,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.create_partitions import create_partitions
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
@@ -131,7 +132,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
                 "and partitions cannot be "
                 "removed."
             )
-            raise RequestError(ErrorCode.INVALID_PARTITIONS, "INVALID_PARTITIONS", text)
+            raise kafka_error(ErrorCode.INVALID_PARTITIONS, text)
         added = change.count - current
         if change.assignment is not None and len(change.assignment) != added:
             raise ConfigError(

@@ -52,6 +52,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.topic_names import REMOTE_METADATA_TOPIC
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.frozen import frozen
 
@@ -328,9 +329,7 @@ def _is_dynamic(value: ConfigValue) -> bool:
 
 def _invalid_config_error(change: AlterConfig, reason: str) -> RequestError:
     """Return an INVALID_CONFIG error with the given reason."""
-    return RequestError(
-        ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", f"{change.owner.subject_text} not changed: {reason}."
-    )
+    return kafka_error(ErrorCode.INVALID_CONFIG, f"{change.owner.subject_text} not changed: {reason}.")
 
 
 def alter_config_error(change: AlterConfig, answer: ChangeResult) -> RequestError:

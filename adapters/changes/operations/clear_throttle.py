@@ -28,12 +28,12 @@ from ktui.adapters.changes.reassignments.throttle import (
 )
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import (
     ConnectionLostError,
     NoResponseError,
     NothingToDoError,
     ProtocolError,
-    RequestError,
 )
 from ktui.adapters.common.formats import counted
 from ktui.frozen import frozen
@@ -131,7 +131,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
             failed = {}
         failures = [f"{owner.text} ({error})" for owner, error in failed.items()]
         if failed and len(failed) == len(change.brokers) + len(change.topics):
-            raise RequestError(0, "NOT_CHANGED", f"The throttle was not removed from {failures[0]}.")
+            raise PreconditionError("NOT_CHANGED", f"The throttle was not removed from {failures[0]}.")
         text = "Removed the throttle."
         if failed:
             text = f"Removed the throttle, except from {'; '.join(failures)}."

@@ -17,6 +17,7 @@ from ktui.adapters.changes.connectors.running_operation import RunningOperation
 from ktui.adapters.changes.evidence import Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.connectors.config_file import read_config, read_initial_state
@@ -106,4 +107,4 @@ async def _check_name_is_free(change: CreateConnector) -> None:
         f"Connector {change.connector} already exists at {change.worker.url}. To change it, run `ktui "
         "connector edit`."
     )
-    raise RequestError(0, "ALREADY_EXISTS", text)
+    raise PreconditionError("ALREADY_EXISTS", text)

@@ -41,6 +41,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import min_isr_strictness
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.common.formats import counted
@@ -96,7 +97,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         )
         collision = find_name_collision(context.snapshot, change.name)
         if collision is not None:
-            raise RequestError(ErrorCode.INVALID_TOPIC_EXCEPTION, "INVALID_TOPIC_EXCEPTION", collision)
+            raise kafka_error(ErrorCode.INVALID_TOPIC_EXCEPTION, collision)
         _check_assigned_brokers_are_up(change, context.identity)
         defaults = unknown_to_none(read_defaults) or TopicDefaults()
         partitions = len(change.assignment) if change.assignment is not None else change.partitions
@@ -196,7 +197,7 @@ def _check_assigned_brokers_are_up(change: CreateTopic, identity: ClusterInfo) -
             f"{change.name} was not created: every broker in the replica assignment must be up, and "
             f"{brokers_with_verb(unknown)} not."
         )
-        raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
+        raise kafka_error(ErrorCode.INVALID_REPLICA_ASSIGNMENT, text)
 
 
 def _describe_request(change: CreateTopic, defaults: TopicDefaults) -> str:

@@ -22,7 +22,7 @@ from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.formats import counted
 from ktui.frozen import frozen
 
@@ -106,7 +106,7 @@ def _check_acls_exist(change: DeleteAcls, existing: Sequence[AclEntry]) -> None:
     """Raise RequestError if any of the ACLs to delete does not exist."""
     missing = next((entry for entry in change.entries if entry not in existing), None)
     if missing is not None:
-        raise RequestError(0, "NOT_FOUND", f"Nothing was deleted. This ACL does not exist: {missing.text}.")
+        raise PreconditionError("NOT_FOUND", f"Nothing was deleted. This ACL does not exist: {missing.text}.")
 
 
 def _plan_warnings(entries: Sequence[AclEntry], existing: Sequence[AclEntry]) -> Iterator[str]:

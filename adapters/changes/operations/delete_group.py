@@ -33,6 +33,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
@@ -133,7 +134,7 @@ def reject_changed_group(change: DeleteGroup, state: CurrentGroup) -> None:
             f"{prefix}: it has gained offsets on {new_topics[0]} since the plan was made. Review the group and try "
             "again."
         )
-        raise RequestError(0, "CHANGED_MEANWHILE", text)
+        raise PreconditionError("CHANGED_MEANWHILE", text)
 
 
 async def send_deletion(context: ApplyContext, change: DeleteGroup) -> str | None:

@@ -29,7 +29,7 @@ from ktui.adapters.changes.quotas.quota_operation import (
 )
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.frozen import frozen
 
@@ -101,11 +101,10 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
         Raises RequestError if the entity has no quotas or lacks one of the named ones.
         """
         if not before:
-            raise RequestError(0, "NOT_FOUND", f"{self.not_done_text(change)}: it has no quotas.")
+            raise PreconditionError("NOT_FOUND", f"{self.not_done_text(change)}: it has no quotas.")
         missing = next((key for key in change.keys if key not in before), None)
         if missing is not None:
-            raise RequestError(
-                0,
+            raise PreconditionError(
                 "NOT_FOUND",
                 f"{self.not_done_text(change)}: it has no {quota_display_name(missing)} quota.",
             )

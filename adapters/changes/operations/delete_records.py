@@ -40,6 +40,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.delete_records import DeletedRecords, delete_records
 from ktui.adapters.client.retries import NO_RETRY
 from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
@@ -166,7 +167,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         policy = overrides.get("cleanup.policy", "")
         if "compact" in policy and "delete" not in policy:
             text = f"Cannot delete records from {change.topic}: its cleanup.policy is compact."
-            raise RequestError(ErrorCode.POLICY_VIOLATION, "POLICY_VIOLATION", text)
+            raise kafka_error(ErrorCode.POLICY_VIOLATION, text)
         deleted_count = sum(before[index] - bounds[index][0] for index in before)
         if not deleted_count:
             raise NothingToDoError(
@@ -208,7 +209,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
                     f"{change.topic} was not changed: partition {index} was truncated after the plan was made, "
                     "so the planned offset no longer matches the time. Run the command again."
                 )
-                raise RequestError(ErrorCode.OFFSET_OUT_OF_RANGE, "OFFSET_OUT_OF_RANGE", text)
+                raise kafka_error(ErrorCode.OFFSET_OUT_OF_RANGE, text)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: DeleteRecords) -> ChangeEvidence:
         context.report_sent(plan)
@@ -284,10 +285,10 @@ def _selected_partitions(topic: TopicDescription, change: DeleteRecords) -> list
     for index in wanted:
         if index not in by_index:
             text = f"{change.topic} has no partition {index}. Nothing was deleted."
-            raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
         if by_index[index].leader < 0:
             text = f"{change.topic} was not changed: partition {index} has no leader."
-            raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
+            raise kafka_error(ErrorCode.LEADER_NOT_AVAILABLE, text)
     return [(topic.name, index) for index in wanted]
 
 

@@ -22,6 +22,7 @@ from ktui.adapters.changes.schemas.schema_operation import (
     SchemaOperation,
     subject_modified_error,
 )
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import plural
 from ktui.adapters.common.shell_words import Positional
@@ -157,10 +158,10 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
                 f"{prefix}: this registry only supports permanent deletion (--permanent), after which records "
                 "written with the schema can no longer be decoded."
             )
-            raise RequestError(0, "ONLY_FOR_GOOD", text)
+            raise PreconditionError("ONLY_FOR_GOOD", text)
         if referrer is UNKNOWN and change.for_good:
             text = f"{prefix}: the registry did not report whether other schemas reference it."
-            raise RequestError(0, "REFERENCES_UNKNOWN", text)
+            raise PreconditionError("REFERENCES_UNKNOWN", text)
         warnings = (
             ["Records written with this schema can no longer be decoded once it is deleted."]
             if change.for_good
@@ -239,5 +240,5 @@ async def _send_delete(
         # remains.
         return (), None
     except RegistryStatusError as error:
-        raise RequestError(0, "REFUSED", f"{change.text} was not deleted: {error}") from None
+        raise PreconditionError("REFUSED", f"{change.text} was not deleted: {error}") from None
     return deleted or (), lost

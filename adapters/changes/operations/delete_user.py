@@ -24,7 +24,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field
 from ktui.frozen import frozen
@@ -82,9 +82,7 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
                 if before and missing
                 else "the SCRAM user does not exist"
             )
-            raise RequestError(
-                ErrorCode.RESOURCE_NOT_FOUND, "RESOURCE_NOT_FOUND", f"{change.user} was not deleted: {text}."
-            )
+            raise kafka_error(ErrorCode.RESOURCE_NOT_FOUND, f"{change.user} was not deleted: {text}.")
         change = replace(change, mechanisms=tuple(dict.fromkeys(names)), before=before)
         undo_command = format_ktui_command(
             ("user", "set", Positional(change.user), *mechanism_options(change.mechanisms)), context.target

@@ -20,7 +20,8 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import PlanDraft
 from ktui.adapters.changes.topic_spec import parse_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.connectors.config_file import read_settings
@@ -132,7 +133,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
                 f"{change.connector} was not changed: someone else has modified it since the plan was made. "
                 "Review it and try again."
             )
-            raise RequestError(0, "CHANGED_MEANWHILE", text)
+            raise PreconditionError("CHANGED_MEANWHILE", text)
 
     def body(self, change: EditConnector) -> Secret:
         """Return the complete new configuration as the JSON request body."""

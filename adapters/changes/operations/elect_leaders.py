@@ -24,6 +24,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.elect_leaders import elect_preferred
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
@@ -104,9 +105,8 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
                 "Nothing to do: all of these partitions are already led by their preferred leader."
             )
         if not electable:
-            raise RequestError(
+            raise kafka_error(
                 ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
-                "PREFERRED_LEADER_NOT_AVAILABLE",
                 _out_of_sync_message(candidates),
             )
         chosen: dict[str, list[int]] = {}
@@ -174,7 +174,7 @@ async def describe_partitions(
         for index in indexes:
             if index not in known:
                 text = f"Partition {name}-{index} does not exist, or you are not authorized to describe its topic."
-                raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+                raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
             rows[name, index] = known[index]
     return rows
 

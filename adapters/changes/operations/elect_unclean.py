@@ -39,7 +39,8 @@ from ktui.adapters.client.requests.elect_leaders import elect_unclean
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import NO_LEADER, partitions
-from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoError, RequestError
+from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common.errors import ConfigError, GuardError, NothingToDoError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
@@ -117,7 +118,7 @@ class ElectUncleanOperation(Operation[ElectUnclean]):
         if not electable:
             advice = plan_text.recovery_advice(offline)
             text = f"No leader can be elected for {topic.name}: no replica is live. {advice}"
-            raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
+            raise kafka_error(ErrorCode.LEADER_NOT_AVAILABLE, text)
         offline = await with_last_epochs(context.admin, topic.name, offline)
         commits = await read_commits(context.admin, topic.name, [partition.index for partition in offline])
         observed = {} if change.observed is None else change.observed.valid_for(topic)
@@ -212,7 +213,7 @@ def _offline_indexes(topic: TopicDescription, change: ElectUnclean) -> list[int]
     existing, wanted = {row.index for row in topic.partitions}, frozenset(change.partitions)
     if missing := wanted - existing:
         text = f"{topic.name} has no partition {min(missing)}. Nothing was changed."
-        raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+        raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
     offline = [index for index in topic.leaderless if not wanted or index in wanted]
     if not offline:
         scope = "every selected partition" if wanted else "every partition"
@@ -236,7 +237,7 @@ def _require_predictable(topic: str, offline: Sequence[OfflinePartition]) -> Non
                 "listed as running, but Kafka has not elected it. The broker may be starting or shutting down. "
                 "Try again once it leads the partition or has stopped. Nothing was changed."
             )
-            raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
+            raise kafka_error(ErrorCode.LEADER_NOT_AVAILABLE, text)
 
 
 async def _read_leaders(admin: AdminClient, change: ElectUnclean, indexes: Collection[int]) -> dict[int, int]:

@@ -35,6 +35,7 @@ from ktui.adapters.client.requests.produce import init_producer_id
 from ktui.adapters.client.requests.transactions import Transaction, describe_transactions
 from ktui.adapters.client.retries import MAY_FOLLOW_APPEND
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common._request_errors import PreconditionError, kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -154,7 +155,7 @@ class FenceProducerOperation(Operation[FenceProducer]):
         else:
             return
         text = f"{change.transactional_id} was not fenced: {reason}. Review its transaction and try again."
-        raise RequestError(0, "CHANGED_MEANWHILE", text)
+        raise PreconditionError("CHANGED_MEANWHILE", text)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: FenceProducer) -> ChangeEvidence:
         context.report_sent(plan)
@@ -319,7 +320,7 @@ async def _find_transaction(
         return max(found, key=lambda entry: entry[1].producer_epoch)
     code = ErrorCode.TRANSACTIONAL_ID_NOT_FOUND
     if () in results.values():
-        raise RequestError(code, code.name, f"{prefix}: no such transactional ID exists.")
+        raise kafka_error(code, f"{prefix}: no such transactional ID exists.")
     for error in results.values():
         if isinstance(error, NotSupportedError):
             raise _with_outcome(
@@ -332,7 +333,7 @@ async def _find_transaction(
             text = f"{prefix}: broker {broker} may be its coordinator, but did not report it: {error}"
             raise _with_outcome(NoResponseError(text))
     text = f"{prefix}: no such transactional ID exists, or its coordinator is down or has just moved."
-    raise RequestError(code, code.name, text)
+    raise kafka_error(code, text)
 
 
 def _reject_completing(transaction: Transaction) -> None:
@@ -344,7 +345,7 @@ def _reject_completing(transaction: Transaction) -> None:
             f"({transaction.state}). If that lasts, check that its partitions have a leader and enough in-sync "
             "replicas."
         )
-        raise RequestError(code, code.name, text)
+        raise kafka_error(code, text)
 
 
 def _plan_lines(transaction: Transaction) -> Iterator[str]:

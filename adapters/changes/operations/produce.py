@@ -28,6 +28,7 @@ from ktui.adapters.changes.topics.remote_metadata import (
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -245,9 +246,8 @@ class ProduceOperation(Operation[Produce]):
         topic = await _require_topic(admin, change)
         if change.seen is not None and topic.id != change.seen.id:
             text = f"Topic {change.topic} has been deleted and recreated since the plan was made."
-            raise RequestError(
+            raise kafka_error(
                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                "UNKNOWN_TOPIC_OR_PARTITION",
                 f"{text} Nothing was written.",
             )
 
@@ -374,5 +374,5 @@ async def _require_topic(admin: AdminClient, change: Produce) -> TopicDescriptio
     topic = await admin.topic(change.topic)
     if topic is None:
         text = f"Topic {change.topic} does not exist, or you are not authorized to describe it. Nothing was written."
-        raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+        raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
     return topic

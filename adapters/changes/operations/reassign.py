@@ -71,6 +71,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.common._request_errors import PreconditionError, kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -351,7 +352,7 @@ def _down_brokers(
         text = (
             f"Nothing was reassigned: {brokers_with_verb(new_and_down)} not up and cannot receive replicas."
         )
-        raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
+        raise kafka_error(ErrorCode.INVALID_REPLICA_ASSIGNMENT, text)
     return down
 
 
@@ -417,7 +418,7 @@ async def _check_drain(context: PlanContext, change: Reassign) -> tuple[str, ...
                 text += " These replicas are already being moved. To follow them, run: ktui partition reassignments"
                 if not change.waits:
                     raise NothingToDoError(text) if hidden is None else _nothing_to_reassign_error(hidden)
-            raise RequestError(0, "BROKER_NOT_EMPTY", text)
+            raise PreconditionError("BROKER_NOT_EMPTY", text)
     if not change.moves:
         raise _nothing_to_reassign_error(hidden)
     return () if hidden is None else (hidden.sentence,)
@@ -448,7 +449,7 @@ async def _name_log_dirs(context: ApplyContext, change: Reassign) -> None:
     """Tell brokers which directory has room for each new replica. Raises RequestError if one refuses."""
     refused = await name_log_dirs(context, () if change.placement is None else change.placement.moves)
     for (topic, index), reason in refused.items():
-        raise RequestError(0, "LOG_DIR_REFUSED", f"Nothing was reassigned: for {topic}-{index}, {reason}.")
+        raise PreconditionError("LOG_DIR_REFUSED", f"Nothing was reassigned: for {topic}-{index}, {reason}.")
 
 
 def _nothing_to_reassign_error(hidden: HiddenReplicasWarning | None) -> RequestError:

@@ -14,6 +14,7 @@ from ktui.adapters.changes.evidence import ChangeEvidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import ChangePlan, PlanDraft
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.common.text_files import parse_commented_json, read_text
@@ -132,7 +133,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         try:
             schema, lost = await context.await_response(call_registry(send))
         except (RegistryStatusError, NotInRegistryError) as error:
-            raise RequestError(0, "REFUSED", f"{change.file} was not registered: {error}") from None
+            raise PreconditionError("REFUSED", f"{change.file} was not registered: {error}") from None
         found: list[int] = []
 
         async def is_registered() -> bool:

@@ -47,9 +47,10 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.formats import counted
@@ -154,7 +155,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         if not keys:
             reason = state.unseen or "it has no committed offsets"
             text = f"{prefix}: {reason}. Specify a topic to set offsets for."
-            raise RequestError(ErrorCode.INVALID_REQUEST, error_code_name(ErrorCode.INVALID_REQUEST), text)
+            raise kafka_error(ErrorCode.INVALID_REQUEST, text)
         targets = await _compute_target_offsets(context.admin, change, keys, topics, state)
         if change.aim is ResetTarget.OFFSET:
             reject_timestamp_offset(change.value, targets.ends.values(), prefix, "--to-time")
@@ -308,7 +309,7 @@ def _select_partitions(
         missing = [index for index in indexes or () if index not in existing]
         if missing:
             text = f"{change.group} was not changed: {name} has no partition {missing[0]}."
-            raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
         wanted += [(name, index) for index in (sorted(existing) if indexes is None else indexes)]
     leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
     keys = [key for key in dict.fromkeys(wanted) if leaders.get(key, -1) >= 0]

@@ -40,8 +40,9 @@ from ktui.adapters.changes.topics.remote_metadata import (
 )
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.protocol.error_codes import ErrorCode, error_code_name
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.produce import may_write_to
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
@@ -354,7 +355,7 @@ def _nothing_to_send_error(
 
 
 def _invalid_request_error(message: str) -> RequestError:
-    return RequestError(ErrorCode.INVALID_REQUEST, error_code_name(ErrorCode.INVALID_REQUEST), message)
+    return kafka_error(ErrorCode.INVALID_REQUEST, message)
 
 
 def _sent_summary(change: SendBack, due: int | None = None) -> str:

@@ -17,7 +17,8 @@ from ktui.adapters.changes.schemas.schema_operation import (
     subject_modified_error,
 )
 from ktui.adapters.changes.shell import format_ktui_command
-from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.fields import Field, Values
 from ktui.adapters.schemas.compatibility_levels import COMPATIBILITY_LEVELS, INHERITED, NO_COMPATIBILITY
@@ -160,7 +161,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
                 else " Before Confluent 7, a subject's compatibility level cannot be removed. Set an explicit "
                 "level instead."
             )
-            raise RequestError(0, "REFUSED", f"{change.text} was not changed: {error}.{hint}") from None
+            raise PreconditionError("REFUSED", f"{change.text} was not changed: {error}.{hint}") from None
 
         return ChangeEvidence(
             lost,
@@ -184,7 +185,7 @@ async def _check_no_settings_are_lost(change: SetCompatibility) -> None:
             f"{change.text} was not changed: before Confluent 8, removing a compatibility level also removes "
             f"{', '.join(other_settings)}. Set an explicit level instead."
         )
-        raise RequestError(0, "MORE_THAN_A_RULE", text)
+        raise PreconditionError("MORE_THAN_A_RULE", text)
 
 
 async def _subject_exists(change: SetCompatibility) -> bool:

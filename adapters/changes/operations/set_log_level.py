@@ -36,7 +36,8 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.broker_loggers import alter_logger
-from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
+from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common.errors import ConfigError, NothingToDoError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.durations import parse_duration_ms
@@ -146,7 +147,7 @@ class SetLogLevelOperation(Operation[SetLogLevel]):
                 f"{change.logger} cannot be changed for a limited time: its level is {original}, which Kafka "
                 "cannot set again without a restart. Nothing was changed."
             )
-            raise RequestError(ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", text)
+            raise kafka_error(ErrorCode.INVALID_CONFIG, text)
         undo = format_ktui_command(self.command_args(change.undo), context.target)
         return PlanDraft(
             change,
@@ -204,7 +205,7 @@ def _check_current_level(levels: Mapping[str, str], change: SetLogLevel) -> None
         similar = similar or get_close_matches(change.logger, levels, n=1)
         hint = f"Did you mean {similar[0]}?" if similar else "A logger exists only once its class is loaded."
         text = f"Broker {change.broker} has no logger named {change.logger}. {hint}"
-        raise RequestError(ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", text)
+        raise kafka_error(ErrorCode.INVALID_CONFIG, text)
     if change.duration_ms is not None and change.original is None and current == change.level:
         raise NothingToDoError(f"Nothing to do: {subject} is already at {current}.")
 

@@ -30,7 +30,7 @@ from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.unregister_broker import unregister_broker
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.fields import Field, parse_whole_number
 from ktui.frozen import frozen
@@ -92,14 +92,13 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         prefix = f"Broker {change.broker} was not unregistered"
         if identity.mode is Mode.ZOOKEEPER:
             text = f"{prefix}: in ZooKeeper mode, a broker is unregistered automatically when it stops."
-            raise RequestError(ErrorCode.UNSUPPORTED_VERSION, "UNSUPPORTED_VERSION", text)
+            raise kafka_error(ErrorCode.UNSUPPORTED_VERSION, text)
         if change.broker in identity.brokers:
             text = f"{prefix}: it is still up. Reassign its partitions and stop it first."
-            raise RequestError(ErrorCode.INVALID_REQUEST, "INVALID_REQUEST", text)
+            raise kafka_error(ErrorCode.INVALID_REQUEST, text)
         if await best_effort(_is_registered(admin, change.broker)) is False:
-            raise RequestError(
+            raise kafka_error(
                 ErrorCode.BROKER_ID_NOT_REGISTERED,
-                "BROKER_ID_NOT_REGISTERED",
                 f"{prefix}: it is not registered.",
             )
 

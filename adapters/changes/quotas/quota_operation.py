@@ -29,6 +29,7 @@ from ktui.adapters.changes.quotas.quota_fields import check_entity
 from ktui.adapters.changes.refusals import refusal_error
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.formats import and_more
 from ktui.aliases import method_aliases
@@ -90,7 +91,7 @@ class QuotaOperation(Operation[Q]):
                 f"{self.not_done_text(change)}: its quotas have changed since the plan was made. Review them and try "
                 "again."
             )
-            raise RequestError(0, "CHANGED_MEANWHILE", text)
+            raise PreconditionError("CHANGED_MEANWHILE", text)
 
     async def validate(self, admin: AdminClient, change: Q, timeout_s: float) -> ChangeResult:
         """Send the request in validate-only mode. Raises RequestError if it is rejected."""

@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import PreconditionError, kafka_error
 from ktui.adapters.placement.model import Replicas
 
 
@@ -20,7 +20,7 @@ async def fetch_replicas(
     for key in keys:
         if key not in current:
             text = f"Partition {key[0]}-{key[1]} does not exist, or you are not authorized to describe it."
-            raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
     return {key: current[key] for key in keys}
 
 
@@ -35,4 +35,4 @@ async def check_replicas_unchanged(admin: AdminClient, planned: Mapping[TopicPar
                 f"Nothing was reassigned: the replicas of {topic}-{index} have changed since the plan was made. "
                 "Review them and try again."
             )
-            raise RequestError(0, "CHANGED_MEANWHILE", text)
+            raise PreconditionError("CHANGED_MEANWHILE", text)

@@ -9,7 +9,7 @@ from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import kafka_error
 
 RunningReassignments = Mapping[TopicPartition, Reassignment]
 """The reassignments in progress, as `fetch_reassignments` returns them."""
@@ -27,7 +27,7 @@ def selected_partitions(
     for name in topics or ():
         if snapshot.topics.get(name) is None:
             text = f"Topic {name} does not exist, or you are not authorized to describe it."
-            raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise kafka_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
     for topic in snapshot.topics:
         if topics is None or topic.name in topics:
             indexes = topics[topic.name] if isinstance(topics, Mapping) else range(topic.partition_count)

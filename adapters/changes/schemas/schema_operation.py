@@ -12,6 +12,7 @@ from typing import TypeVar
 from ktui.adapters.changes.change import Change, ChangeSubject, SubjectKind
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.plan import ChangePlan
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.schemas.subjects import SubjectRegistry, possible_topics, subject_topic
 from ktui.frozen import frozen
@@ -33,7 +34,7 @@ def subject_modified_error(subject: str, undone: str) -> RequestError:
     text = (
         f"{subject} was not {undone}: it has been modified since the plan was made. Review it and try again."
     )
-    return RequestError(0, "CHANGED_MEANWHILE", text)
+    return PreconditionError("CHANGED_MEANWHILE", text)
 
 
 C = TypeVar("C", bound=SchemaChange)

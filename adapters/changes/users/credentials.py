@@ -18,7 +18,8 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
+from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.parsing.fields import Field, FieldTimeContext
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
@@ -119,7 +120,7 @@ class CredentialsOperation(Operation[C]):
                 "changed since the plan was made. Review them "
                 "and try again."
             )
-            raise RequestError(0, "CHANGED_MEANWHILE", text)
+            raise PreconditionError("CHANGED_MEANWHILE", text)
 
     async def apply(self, context: ApplyContext, plan: ChangePlan, change: C) -> ChangeEvidence:
         context.report_sent(plan)

@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.protocol.error_codes import ErrorCode, ThrottledError
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import kafka_error
 
 _THROTTLE_TIME_AT: Final[dict[int, int]] = {ApiKey.OFFSET_DELETE: 2, **dict.fromkeys((
     ApiKey.FETCH, ApiKey.OFFSET_COMMIT, ApiKey.CREATE_TOPICS, ApiKey.DELETE_TOPICS, ApiKey.DELETE_RECORDS,
@@ -50,5 +50,5 @@ async def wait_until_unmuted(connection: Connection, lane: Lane, timeout_s: floa
             "The request was not sent: your controller mutation quota (controller_mutation_rate) or request quota "
             f"is exceeded. Try again in {ceil(left_s)}s."
         )
-        raise RequestError(code, code.name, message)
+        raise kafka_error(code, message)
     await asyncio.sleep(left_s)

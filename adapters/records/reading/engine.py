@@ -10,6 +10,7 @@ from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -401,9 +402,7 @@ class TailEngine:
 def unknown_topic_error(name: str) -> RequestError:
     """Build the error for a topic that does not exist or that the principal may not describe."""
     code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    return RequestError(
-        code, code.name, f"Topic {name} does not exist, or you are not authorized to describe it."
-    )
+    return kafka_error(code, f"Topic {name} does not exist, or you are not authorized to describe it.")
 
 
 class UnreadablePartitionsError(AdapterError):

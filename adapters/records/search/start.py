@@ -20,7 +20,8 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
+from ktui.adapters.common._request_errors import kafka_error
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.steps import run_steps
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.delivery import deliver_records
@@ -102,7 +103,7 @@ class Search:
             return match_topics(text, {*(topic.name for topic in response.topics), *with_errors})
         except NoMatchingTopicsError as error:
             code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-            raise RequestError(code, code.name, f"{str(error)[0].upper()}{str(error)[1:]}.") from None
+            raise kafka_error(code, f"{str(error)[0].upper()}{str(error)[1:]}.") from None
 
     def _create_engines(self, names: list[str]) -> None:
         """Create a tail engine for each topic and assign it a connection pool.

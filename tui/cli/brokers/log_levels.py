@@ -11,7 +11,7 @@ from ktui.adapters.changes.loggers import read_loggers
 from ktui.adapters.changes.operations.set_log_level import SetLogLevel, SetLogLevelOperation
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.changes.change_command import parse_field_values
@@ -51,7 +51,7 @@ async def list_levels(
     selected = {name: level for name, level in levels.items() if text.lower() in name.lower()}
     if not selected:
         message = f"No logger of broker {broker} has {text!r} in its name."
-        raise RequestError(ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", message)
+        raise kafka_error(ErrorCode.INVALID_CONFIG, message)
     loggers = [{"name": name, "level": level} for name, level in selected.items()]
     if as_json:
         print_json({"broker": broker, "loggers": loggers})

@@ -10,7 +10,7 @@ from ktui.adapters.changes.topics.configs import SECRET, ConfigOwner, read_confi
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.config_values import ConfigResourceType, ConfigSource, ConfigValue
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import BROKERS
 from ktui.tui.cli.changes.run_change import print_message
@@ -46,9 +46,8 @@ async def show_configs(
     selected = [value for value in values.values() if _should_show(value, owner, keys, is_all=is_all)]
     missing = [key for key in keys if key not in values]
     if missing:
-        raise RequestError(
+        raise kafka_error(
             ErrorCode.INVALID_CONFIG,
-            "INVALID_CONFIG",
             f"{owner.text} has no config named {missing[0]}. Use --all to list its configs.",
         )
     entries = [_config_document(value, is_documented=is_documented) for value in selected]

@@ -27,7 +27,8 @@ from ktui.adapters.changes.reassignments.batched.verdicts import (
     is_same_topic,
     name_partitions,
 )
-from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import Move
 
@@ -53,7 +54,7 @@ async def abandon_moves(context: ApplyContext, journal: MoveJournal) -> ChangeEv
                     "Nothing was cancelled: the ktui process that is running the reassignment did not stop. End "
                     "that process and try again."
                 )
-                raise RequestError(0, "ALREADY_RUNNING", text)
+                raise PreconditionError("ALREADY_RUNNING", text)
 
 
 async def abandon_locked(context: ApplyContext, file: JournalFile) -> ChangeEvidence:

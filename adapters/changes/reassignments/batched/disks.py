@@ -14,7 +14,8 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import LogDirUsage
-from ktui.adapters.common.errors import AdapterError, NotSupportedError, RequestError
+from ktui.adapters.common._request_errors import PreconditionError
+from ktui.adapters.common.errors import AdapterError, NotSupportedError
 from ktui.adapters.placement.disk_room import DiskRoom, bytes_at, open_directories, volumes
 from ktui.adapters.placement.model import Move
 from ktui.frozen import frozen
@@ -138,7 +139,7 @@ def require_room(disks: DiskReadings, moves: Iterable[Move], limit: float) -> No
                 text += (
                     " Equally full log directories count as one disk. If they are separate, add --max-moves."
                 )
-            raise RequestError(0, "NO_ROOM", text)
+            raise PreconditionError("NO_ROOM", text)
         room.reserve(move)
 
 

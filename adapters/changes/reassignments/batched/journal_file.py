@@ -22,6 +22,7 @@ from ktui.adapters.changes.reassignments.batched.journal_format import (
 )
 from ktui.adapters.changes.reassignments.rollback import save_rollback_file
 from ktui.adapters.common._file_lock import try_lock
+from ktui.adapters.common._request_errors import PreconditionError
 from ktui.adapters.common.atomic_file import write_atomically
 from ktui.adapters.common.concurrency import shielded
 from ktui.adapters.common.errors import ConfigError, NothingToDoError, RequestError
@@ -55,7 +56,7 @@ def unfinished_run_error(journal: MoveJournal) -> RequestError:
     text = (
         f"Nothing was changed: an earlier reassignment on this cluster is unfinished ({_remainder(journal)})."
     )
-    return RequestError(0, "UNFINISHED_RUN", f"{text} {HOW_TO_CONTINUE}")
+    return PreconditionError("UNFINISHED_RUN", f"{text} {HOW_TO_CONTINUE}")
 
 
 async def unfinished_run_notes(state_folder: Path, cluster_id: str | None) -> tuple[str, ...]:
