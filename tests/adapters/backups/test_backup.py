@@ -20,6 +20,7 @@ from ktui.adapters.backups.backup import BackupOptions, BackupResult, back_up_to
 from ktui.adapters.backups.file_format import to_bytes
 from ktui.adapters.backups.group_offsets import TopicGroups
 from ktui.adapters.backups.verification import verify_backup
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.common.errors import AdapterError, ConfigError, GuardError, NotSupportedError
 from ktui.adapters.common.masking import MaskRule
 from tests.support.clusters.log_cluster import LogCluster
@@ -27,7 +28,7 @@ from tests.support.clusters.log_cluster import LogCluster
 
 @pytest.fixture
 def cluster(monkeypatch: pytest.MonkeyPatch) -> LogCluster:
-    monkeypatch.setattr(backup, "describe_topic_configs_all", AsyncMock(return_value={}))
+    monkeypatch.setattr(KafkaClient, "topic_configs", AsyncMock(return_value={}))
     made = LogCluster()
     (log,) = made.create("orders")
     for value in (b"a", b"b", b"c"):

@@ -280,10 +280,10 @@ async def test_defaults_that_may_not_be_read(context: FakeAnswers, monkeypatch: 
 async def test_only_what_is_set_on_the_topic_itself_is_an_override(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def configs(link: Any, name: str) -> Mapping[str, ConfigValue]:
+    async def configs(client: KafkaClient, name: str) -> Mapping[str, ConfigValue]:
         return {"a": value("a", "1", ConfigSource.TOPIC), "b": value("b", "2", ConfigSource.STATIC)}
 
-    monkeypatch.setattr(kafka_admin, "describe_topic_configs_all", configs)
+    monkeypatch.setattr(KafkaClient, "topic_configs", configs)
     assert await BrokerAdmin(context.pool).overrides("orders") == {"a": "1"}
 
 

@@ -4,6 +4,7 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.client.requests.topic_partitions import ElrPartition
@@ -32,7 +33,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> FakeCluster:
         )
         return {"orders": rows}
 
-    async def configs(link: Any, *_: object, batch: int) -> object:
+    async def configs(*_: object, batch: int) -> object:
         values = {
             "b": ConfigValue("b", "2", ConfigSource.DEFAULT, False, False, None, None),
             "a": ConfigValue("a", "1", ConfigSource.TOPIC, False, False, None, None),
@@ -40,7 +41,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> FakeCluster:
         return {"orders": values}
 
     monkeypatch.setattr(topic_details, "describe_partitions_by_topic", eligible)
-    monkeypatch.setattr(topic_details, "describe_topic_configs", configs)
+    monkeypatch.setattr(KafkaClient, "configs_of_topics", configs)
     return FakeCluster({"orders": list(LEADERS)})
 
 
@@ -87,11 +88,11 @@ async def test_what_a_cluster_does_not_know_is_no_fault_and_what_it_denies_is_on
     async def unknown(link: Any, names: object) -> object:
         raise NotSupportedError("older than 3.8")
 
-    async def denied(link: Any, *_: object, batch: int) -> object:
+    async def denied(*_: object, batch: int) -> object:
         raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")
 
     monkeypatch.setattr(topic_details, "describe_partitions_by_topic", unknown)
-    monkeypatch.setattr(topic_details, "describe_topic_configs", denied)
+    monkeypatch.setattr(KafkaClient, "configs_of_topics", denied)
     result = await details(cluster)
     assert result.eligible_leaders is None
     assert result.configs is None
