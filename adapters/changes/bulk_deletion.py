@@ -35,11 +35,11 @@ def combine_deletions(
     failed = {name: result for name, result in results.items() if isinstance(result, AdapterError)}
     if not sent:
         raise next(iter(failed.values()))
-    done, count = sum(evidence.is_seen for evidence in sent), len(results)
+    done, count = sum(evidence.is_confirmed for evidence in sent), len(results)
     notes = [
         message
         for evidence in sent
-        for message in (evidence.sentences[1:] if evidence.is_seen else evidence.sentences)
+        for message in (evidence.sentences[1:] if evidence.is_confirmed else evidence.sentences)
     ]
     # A RequestError already names its resource.
     notes += [
@@ -53,8 +53,8 @@ def combine_deletions(
         None,
         done == count,
         done=text,
-        unseen=text,
+        accepted=text,
         pending=pending,
-        is_whole=not failed,
+        is_complete=not failed,
         notes=tuple(notes),
     )

@@ -13,6 +13,7 @@ from typing import Final, Generic, TypeVar
 from ktui.adapters.changes.plan import ChangeOutcome, OutcomeState
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AdapterError, UnknownOutcomeError
+from ktui.aliases import field_aliases
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -31,24 +32,25 @@ class Proof(Generic[T]):
     read: Callable[[], Awaitable[T]]
 
 
+@field_aliases(is_seen="is_confirmed", is_whole="is_complete", unseen="accepted")
 @frozen
 class ChangeEvidence:
     """The findings of an operation after it sent its change, with a message for each possible outcome."""
 
     lost: str | None
     """The reason why no conclusive response arrived, or None if the server accepted the change."""
-    is_seen: bool
+    is_confirmed: bool
     """Whether the change is known to be applied, by a `Proof` or by a response that is only sent afterwards."""
     _: KW_ONLY
     done: str = ""
     """The message for a change that is known to be applied."""
     unknown: str = ""
     """The message for a change whose response was lost and whose effect was not observed."""
-    unseen: str = ACCEPTED_MESSAGE
+    accepted: str = ACCEPTED_MESSAGE
     """The message for a change that the server accepted but does not report yet."""
     pending: OutcomeState = OutcomeState.INCOMPLETE
-    """The outcome state that accompanies the `unseen` message."""
-    is_whole: bool = True
+    """The outcome state that accompanies the `accepted` message."""
+    is_complete: bool = True
     """False if part of the change was refused, or if what it created does not work."""
     notes: tuple[str, ...] = ()
     topic: TopicDescription | None = None
@@ -58,7 +60,7 @@ class ChangeEvidence:
     @property
     def is_unknown(self) -> bool:
         """Return whether the response was lost and the change was not observed either."""
-        return self.lost is not None and not self.is_seen
+        return self.lost is not None and not self.is_confirmed
 
     @property
     def sentences(self) -> tuple[str, ...]:
@@ -66,7 +68,7 @@ class ChangeEvidence:
         if self.is_unknown:
             return tuple(filter(None, (self.lost, self.unknown, *self.notes)))
         lost = () if self.lost is None else (self.lost,)
-        return (self.done if self.is_seen else self.unseen, *lost, *self.notes)
+        return (self.done if self.is_confirmed else self.accepted, *lost, *self.notes)
 
 
 def acknowledged_evidence(
@@ -75,7 +77,7 @@ def acknowledged_evidence(
     """Return the evidence for a change that the server acknowledges only after storing it, such as records or
     offsets.
     """
-    return ChangeEvidence(None, True, done=sentence, is_whole=is_whole, notes=notes)
+    return ChangeEvidence(None, True, done=sentence, is_complete=is_whole, notes=notes)
 
 
 def evaluate_evidence(evidence: ChangeEvidence) -> ChangeOutcome:
@@ -85,10 +87,10 @@ def evaluate_evidence(evidence: ChangeEvidence) -> ChangeOutcome:
     """
     if evidence.is_unknown:
         raise UnknownOutcomeError(" ".join(evidence.sentences))
-    state = OutcomeState.DONE if evidence.is_seen else evidence.pending
+    state = OutcomeState.DONE if evidence.is_confirmed else evidence.pending
     message, *notes = evidence.sentences
     return ChangeOutcome(
-        state if evidence.is_whole else OutcomeState.INCOMPLETE,
+        state if evidence.is_complete else OutcomeState.INCOMPLETE,
         message,
         evidence.topic,
         notes=tuple(notes),

@@ -85,7 +85,7 @@ class CreationStatus:
             is_seen,
             done=done,
             unknown=unknown,
-            is_whole=is_whole,
+            is_complete=is_whole,
             notes=notes if is_seen else (),
             topic=self.topic,
         )

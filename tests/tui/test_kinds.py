@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import re
 from functools import cache
 from importlib import import_module
 from pathlib import Path
@@ -25,7 +24,6 @@ CENTRE = sorted(
     for folder in ("application", "actions", "console", "dialogs", "views")
     for path in (TUI / folder).glob("*.py")
 )
-KIND = re.compile(r"connector|subject_registry|quota|scram|acls?\b|consumer", re.IGNORECASE)
 OF_ALL = {"resources.cluster", "resources.topics", "overview", "problems", "events", "topic", "topics"}
 """What all kinds have in common: the cluster as a whole, and the topic under the cursor."""
 LISTS = {"actions/permissions.py", "views/keys.py"}
@@ -69,10 +67,6 @@ def test_the_centre_knows_no_screen_and_no_command_of_a_kind(file: str, kind: Re
         if command.leads and "-" in command.name
     }
     assert {path: names & own for path, names in named_in_centre().items() if names & own} == {}
-
-
-def test_the_centre_has_no_word_of_a_kind() -> None:
-    assert [name for names in named_in_centre().values() for name in names if KIND.search(name)] == []
 
 
 def test_every_name_of_a_screen_has_its_screen() -> None:

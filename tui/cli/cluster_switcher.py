@@ -57,7 +57,6 @@ class ClusterSwitcher:
         self._has_options = any(given.get(name) not in (None, False, "") for name in _PROFILE_OVERRIDES)
         """True if command-line options apply to the first cluster only, and no cluster has been opened yet."""
         self._has_options |= given["live_log"] is False or is_on_command_line("timeout_s")
-        """Whether some were typed that count for the first cluster only, and no other was opened yet."""
 
     def choose_first(self) -> ConnectionConfig:
         """Prompt for the first cluster when the command line specifies none.

@@ -175,7 +175,7 @@ def impact_lines(
     """
     outage = summarize_outage(snapshot, times) if problem.kind in _OUTAGE_KINDS else None
     if outage is not None:
-        for label, texts in (("Working  ", outage.goes_on), ("Blocked  ", outage.stands)):
+        for label, texts in (("Working  ", outage.working), ("Blocked  ", outage.blocked)):
             available = width - len(label)
             yield (
                 TextRun(label, Tone.TITLE),

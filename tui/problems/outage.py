@@ -17,6 +17,7 @@ from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
+from ktui.aliases import field_aliases
 from ktui.frozen import frozen
 from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.recovery import describe_recovery, describe_step
@@ -38,21 +39,22 @@ _NO_ZOOKEEPER: Final = "ZooKeeper is not responding."
 _DO_NOT_STOP_BROKERS: Final = "Do not stop any broker: it would not rejoin."
 
 
+@field_aliases(goes_on="working", stands="blocked")
 @frozen
 class OutageSummary:
     """A summary of a cluster-wide outage: what still works, what is blocked and what to do next.
 
-    `goes_on`, `stands` and `next` each hold alternative wordings, longest first.
+    `working`, `blocked` and `next` each hold alternative wordings, longest first.
     """
 
     headline: str
-    goes_on: tuple[str, ...]
-    stands: tuple[str, ...]
+    working: tuple[str, ...]
+    blocked: tuple[str, ...]
     next: tuple[str, ...]
 
     def lines(self, width: int) -> tuple[Line, Line, Line]:
         """Return the Working, Blocked and Next lines, each with the longest wording that fits the width."""
-        sections = (("Working", self.goes_on), ("Blocked", self.stands), ("Next", self.next))
+        sections = (("Working", self.working), ("Blocked", self.blocked), ("Next", self.next))
         first, second, third = (_labeled_line(label, texts, width) for label, texts in sections)
         return first, second, third
 

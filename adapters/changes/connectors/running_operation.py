@@ -47,7 +47,7 @@ class RunningOperation(ConnectorOperation[C]):
             state_text = "is running" if found.state == RUNNING else f"is still {found.state.lower()}"
             return ChangeEvidence(lost, True, done=f"{change.connector} was {self.done} and {state_text}.")
         return ChangeEvidence(
-            lost, True, done=self._describe_failure(change.connector, found), is_whole=False
+            lost, True, done=self._describe_failure(change.connector, found), is_complete=False
         )
 
     def has_taken_effect(self, found: Connector | None) -> bool:

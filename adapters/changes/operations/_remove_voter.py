@@ -132,7 +132,7 @@ class RemoveVoterOperation(VoterOperation[RemoveVoter]):
         evidence = await self._send(context, change, sending, done)
         return (
             replace(evidence, notes=(change.next_step,))
-            if evidence.is_seen and change.next_step
+            if evidence.is_confirmed and change.next_step
             else evidence
         )
 

@@ -176,8 +176,8 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             not unverified,
             done=text,
             unknown=f"The outcome for {unverified} is unknown: the new values could not be read back.",
-            unseen=f"The change to {unverified} was accepted, but the brokers do not report it yet.",
-            is_whole=not errors,
+            accepted=f"The change to {unverified} was accepted, but the brokers do not report it yet.",
+            is_complete=not errors,
             notes=(*others, *map(str, errors.values())),
         )
 

@@ -167,7 +167,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
                 lost,
                 False,
                 unknown=unknown,
-                unseen=f"The cancellation was accepted, but {reason}.",
+                accepted=f"The cancellation was accepted, but {reason}.",
                 notes=notes,
             )
         completed = not_running if lost is None else await _wait_for_completed_partitions(context, change)
@@ -185,7 +185,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             if count
             else "Nothing was cancelled."
         )
-        return ChangeEvidence(lost, True, done=text, is_whole=not rejected, notes=notes)
+        return ChangeEvidence(lost, True, done=text, is_complete=not rejected, notes=notes)
 
 
 async def _send_request(

@@ -138,7 +138,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         elif change.unseen:
             text = "Removed the throttle from the brokers that responded."
         return ChangeEvidence(
-            lost, True, done=text, is_whole=not (failed or change.unseen), notes=change.unseen
+            lost, True, done=text, is_complete=not (failed or change.unseen), notes=change.unseen
         )
 
 

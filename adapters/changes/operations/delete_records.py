@@ -267,7 +267,7 @@ def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str
                 NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {reason}.")
             )
         return ChangeEvidence(
-            lost, True, done=f"{summary}. Partition {index} failed: {reason}.", is_whole=False
+            lost, True, done=f"{summary}. Partition {index} failed: {reason}.", is_complete=False
         )
     until = f", up to {change.time_text}" if change.time_text else ""
     text = f"Deleted the oldest records from {counted(len(responses), 'partition')} of {change.topic}{until}."

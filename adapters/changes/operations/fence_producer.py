@@ -248,7 +248,7 @@ class _FenceAttempts:
                 f"The transaction of {name} is being aborted, but its coordinator has not written all abort markers "
                 "yet. Check that its partitions have a leader and enough in-sync replicas."
             )
-            return ChangeEvidence(None, True, done=text, is_whole=False)
+            return ChangeEvidence(None, True, done=text, is_complete=False)
         else:
             reason = "The coordinator stayed busy with the transaction."
         notes = (

@@ -335,7 +335,9 @@ class ReassignOperation(Operation[Reassign]):
             evidence = await _wait_for_completion(context, change, accepted, throttle, lost)
         else:
             evidence = _started_evidence(change, len(accepted), lost)
-        return replace(evidence, is_whole=evidence.is_whole and not rejected, notes=(*notes, *evidence.notes))
+        return replace(
+            evidence, is_complete=evidence.is_complete and not rejected, notes=(*notes, *evidence.notes)
+        )
 
 
 def _down_brokers(
@@ -491,8 +493,8 @@ async def _wait_for_completion(
         not incomplete,
         done=text,
         unknown="It is unknown whether the partitions will be reassigned: no reassignment is in progress.",
-        unseen=text,
-        is_whole=not removal.is_left,
+        accepted=text,
+        is_complete=not removal.is_left,
         notes=(
             *removal.notes,
             *(() if lost else explain_misplaced(incomplete)),
@@ -515,7 +517,7 @@ def _started_evidence(change: Reassign, count: int, lost: str | None) -> ChangeE
         lost,
         False,
         unknown="It is unknown whether the reassignment has started.",
-        unseen=f"Started reassigning {counted(count, 'partition')}.",
+        accepted=f"Started reassigning {counted(count, 'partition')}.",
         pending=OutcomeState.STARTED,
         notes=tuple(_remaining_throttle_notes(change)),
     )

@@ -68,8 +68,8 @@ class RestoreRun:
             topic = await require_topic(self._context.admin, self._name, self._target.topic_id)
             return await self._fill(await self._checked_state(topic))
         created = await CreateTopicOperation().apply(self._context, self._plan, self._target.create)
-        if not created.is_seen or not created.is_whole or created.topic is None:
-            return replace(created, is_whole=False, notes=(*created.notes, "No records were restored."))
+        if not created.is_confirmed or not created.is_complete or created.topic is None:
+            return replace(created, is_complete=False, notes=(*created.notes, "No records were restored."))
         try:
             state = await self._checked_state(created.topic)
         except AdapterError as error:
@@ -158,7 +158,7 @@ class RestoreRun:
             evidence = await AlterConfigOperation().apply(self._context, self._plan, change)
         except AdapterError as error:
             return [str(error), append_time_advice(self._change)]
-        return [] if evidence.is_seen else [*evidence.sentences, append_time_advice(self._change)]
+        return [] if evidence.is_confirmed else [*evidence.sentences, append_time_advice(self._change)]
 
     def _retry_advice(self, error: AdapterError) -> str:
         """Return the advice on starting again, with the config that keeps the same error from recurring."""
@@ -191,7 +191,7 @@ class RestoreRun:
             evidence = await operation.apply(context, self._plan, change)
         except AdapterError as error:
             return str(error)
-        if not evidence.is_seen or not evidence.is_whole:
+        if not evidence.is_confirmed or not evidence.is_complete:
             return " ".join(evidence.sentences)
         proof = Proof(True, partial(operation.has_taken_effect, context.admin, change))
         return None if await self._context.wait_for_proof(proof) else "its new offsets could not be read back"

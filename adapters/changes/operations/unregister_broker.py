@@ -122,7 +122,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             is_registered is False or (is_registered is None and lost is None),
             done=f"Unregistered broker {change.broker}.",
             unknown=f"It is unknown whether broker {change.broker} is still registered.",
-            unseen=f"The request was accepted, but the cluster does not report broker {change.broker} as "
+            accepted=f"The request was accepted, but the cluster does not report broker {change.broker} as "
             "unregistered yet.",
         )
 

@@ -148,7 +148,7 @@ class CredentialsOperation(Operation[C]):
             await self._verify(context, change, sent, lost),
             done=self.success_message(change, sent),
             unknown=self.unknown.format(change.user),
-            is_whole=not failed,
+            is_complete=not failed,
             notes=tuple(f"{name}: {error}" for name, error in failed.items()),
         )
 

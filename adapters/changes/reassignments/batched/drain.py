@@ -49,7 +49,7 @@ async def require_empty(
     elif held:
         notes.append(f"{describe_remaining(broker, held)} To move the rest, run: {again}")
     is_empty = held == {} and (hidden is None or hidden.is_down)
-    return replace(evidence, is_whole=evidence.is_whole and is_empty, notes=(*evidence.notes, *notes))
+    return replace(evidence, is_complete=evidence.is_complete and is_empty, notes=(*evidence.notes, *notes))
 
 
 def replicas_on(broker: int, topics: Iterable[Topic | TopicState]) -> _Held:
