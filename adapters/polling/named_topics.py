@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, supports
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 from ktui.adapters.cluster.events import TopicsReplaced, TopicState

@@ -17,7 +17,7 @@ from typing import Final
 from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.compatible import NOT_REPORTED

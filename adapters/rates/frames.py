@@ -9,10 +9,11 @@ from __future__ import annotations
 
 from array import array
 from collections import deque
-from collections.abc import Generator, Sequence
+from collections.abc import Sequence
 from math import nan
 from typing import Final, NamedTuple
 
+from ktui.adapters.common.steps import Steps
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
 from ktui.lower_bound import LowerBound
@@ -21,8 +22,6 @@ SLOTS_PER_STEP: Final = 2_000
 """The number of slots processed before yielding to the event loop."""
 VALUE_BYTES: Final = 4
 _TOLERATED_BOUNDS: Final = 0.125
-
-Steps = Generator[None, None, None]
 
 
 def pack_lower_bound(rate: float) -> float:
@@ -130,7 +129,7 @@ class FrameHistory:
         changes, self._journal = self._journal or [], []
         return changes
 
-    def push(self, frame: RateFrame, limits: Sequence[int]) -> Steps:
+    def push(self, frame: RateFrame, limits: Sequence[int]) -> Steps[None]:
         """Append a frame and downsample it into the coarser tiers, yielding to the event loop.
 
         `limits` is the maximum number of frames to retain in each tier.
@@ -149,7 +148,7 @@ class FrameHistory:
             while len(frames) > limit:
                 frames.popleft()
 
-    def _push_mean(self, tier_index: int, newest: RateFrame, finer: Sequence[RateFrame]) -> Steps:
+    def _push_mean(self, tier_index: int, newest: RateFrame, finer: Sequence[RateFrame]) -> Steps[None]:
         """Append the mean of the `finer` frames to a coarser tier, yielding to the event loop."""
         size = len(newest.values)
         mean = array("f")

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping
 from statistics import median
 from typing import Final
 
-from ktui.adapters.rates.frames import Steps
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.topic_values import TopicValues
 from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.aliases import method_aliases
@@ -50,7 +50,7 @@ class RecordSizes:
         sizes: Mapping[str, Mapping[int, int]],
         at: float,
         tracks: Iterable[TopicRateTracker],
-    ) -> Steps:
+    ) -> Steps[None]:
         """Update the estimates from a broker's replica sizes, yielding to the event loop.
 
         `at` is the `time.monotonic()` at which the sizes were read.

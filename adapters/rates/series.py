@@ -7,7 +7,8 @@ from collections.abc import Collection, Mapping, Sequence
 from math import nan
 from typing import Final, Generic, NamedTuple, TypeVar
 
-from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, Steps, unpack_rate
+from ktui.adapters.common.steps import Steps
+from ktui.adapters.rates.frames import TIERS, FrameHistory, HistoryTier, RateFrame, unpack_rate
 from ktui.aliases import method_aliases
 from ktui.lower_bound import LowerBound
 
@@ -105,7 +106,7 @@ class KeyedSeries(Generic[K]):
         if after < until:
             self.frames.fill(self.slot(key), after, until, value)
 
-    def end(self, at: float, clock: float, limits: Sequence[int]) -> Steps:
+    def end(self, at: float, clock: float, limits: Sequence[int]) -> Steps[None]:
         """Append the current frame to the history, yielding to the event loop."""
         yield from self.frames.push(RateFrame(at, clock, self._current[:]), limits)
 

@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence, Set
 from typing import Final
 
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.activity import ActivityTracker
 from ktui.adapters.rates.exact import ExactRates
-from ktui.adapters.rates.frames import TIERS, HistoryTier, Steps, pack_lower_bound, tier_limits
+from ktui.adapters.rates.frames import TIERS, HistoryTier, pack_lower_bound, tier_limits
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.partition_history import PartitionHistory
 from ktui.adapters.rates.record_sizes import RecordSizes
@@ -82,7 +83,7 @@ class RateStore:
         self._limits = tier_limits(self._tiers, 1, memory_bytes)
         self._revision = 0
 
-    def record_tick(self, tick: Tick, tracks: Mapping[str, TopicRateTracker]) -> Steps:
+    def record_tick(self, tick: Tick, tracks: Mapping[str, TopicRateTracker]) -> Steps[None]:
         """Record a tick's samples for topics, partitions, brokers and the cluster, yielding to the event loop."""
         self.topics.begin()
         sums = TickSums(self.sizes)
@@ -101,7 +102,7 @@ class RateStore:
         yield
         yield from self._push_frames(tick.at, tick.clock)
 
-    def repeat(self, at: float, clock: float) -> Steps:
+    def repeat(self, at: float, clock: float) -> Steps[None]:
         """Repeat the previous frame for a tick without traffic, yielding to the event loop.
 
         The previous tick must also have had no traffic and no unknown rates.
@@ -109,7 +110,7 @@ class RateStore:
         self.partitions.repeat(at, clock)
         yield from self._push_frames(at, clock)
 
-    def _push_frames(self, at: float, clock: float) -> Steps:
+    def _push_frames(self, at: float, clock: float) -> Steps[None]:
         """Append the current frames to the histories of the totals and the topics."""
         full = [tier.count for tier in self.totals.slots.frames.tiers]
         yield from self.totals.slots.end(at, clock, full)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.tui.lists.impact import AffectedTopic, ImpactLevel, PartitionImpact
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Align, Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width, fit, text_width

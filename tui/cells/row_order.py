@@ -6,10 +6,9 @@ import re
 from collections.abc import Hashable, Sequence
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.common.steps import sorted_in_steps, step_chunks
+from ktui.adapters.common.steps import Steps, sorted_in_steps, step_chunks
 from ktui.tui.cells.values import UNKNOWN_TEXTS, cell_value
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.lists.slices import Steps
 from ktui.widgets.tables.rows import OrderedRows, Row, RowModel
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Tone, as_line, plain
 

@@ -11,7 +11,7 @@ from typing import Final
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
 from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.suggestions import did_you_mean, similar_names

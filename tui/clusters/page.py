@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from textual.geometry import Region
 
+from ktui.adapters.common.formats import counted
 from ktui.frozen import frozen
 from ktui.tui.clusters import rows
 from ktui.tui.clusters.day_bar import LEGEND, day_bar, hour_labels
@@ -15,7 +16,7 @@ from ktui.tui.clusters.details import cluster_panel, others_panel
 from ktui.tui.clusters.summary import ClusterHealth, ClusterSummary
 from ktui.tui.clusters.watched import PERIOD_S
 from ktui.tui.problems.lines import KeyLookup
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.names import short_name
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.panels.panel import Panel, PlacedPanel, bottom_border, inner_width, row_text, top_border

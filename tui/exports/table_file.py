@@ -12,13 +12,13 @@ from time import perf_counter
 from typing import Final
 
 from ktui.adapters.common.exact_json import ExactFloat
+from ktui.adapters.common.formats import counted
 from ktui.lower_bound import LowerBound
 from ktui.tui.cells.values import Timestamp, cell_value
 from ktui.tui.exports.csv_table import csv_lines
 from ktui.tui.exports.event_json import format_timestamp
 from ktui.tui.exports.new_files import _new_export
 from ktui.tui.lists.slices import BUDGET_S
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec

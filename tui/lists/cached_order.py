@@ -6,8 +6,8 @@ from collections.abc import Callable, Hashable
 from typing import Final, Generic, Protocol, TypeVar
 
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.steps import Steps
 from ktui.tui.lists.ordering import have_same_names
-from ktui.tui.lists.slices import Steps
 
 RESORT_S: Final = 10.0
 

@@ -11,8 +11,8 @@ from typing import Final, NamedTuple
 from ktui.adapters.cluster.problems._impact import ImpactField, impact_field, lacks_replica
 from ktui.adapters.cluster.problems.replica_deficits import ReplicaDeficit, partition_deficits
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
 from ktui.frozen import frozen
-from ktui.tui.lists.slices import Steps
 
 TOPICS_AT_ONCE: Final = 50
 

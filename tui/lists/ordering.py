@@ -7,8 +7,7 @@ from itertools import islice
 from typing import Final, Generic, TypeVar
 
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.steps import sorted_in_steps
-from ktui.tui.lists.slices import Steps
+from ktui.adapters.common.steps import Steps, sorted_in_steps
 
 LIMIT: Final = 10_000
 """The maximum number of rows shown in any order other than by name."""

@@ -11,8 +11,9 @@ from typing import Final, Generic, TypeVar, cast
 
 from textual.widget import Widget
 
+from ktui.adapters.common.steps import Steps
 from ktui.aliases import method_aliases
-from ktui.tui.lists.slices import SlicedRun, Steps
+from ktui.tui.lists.slices import SlicedRun
 from ktui.widgets.output.ordered_keys import OrderedKeysApp
 
 T = TypeVar("T")

@@ -12,8 +12,8 @@ from typing import Final, Protocol
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.common.steps import Steps
 from ktui.tui.lists.name_order import NameOrder
-from ktui.tui.lists.slices import Steps
 
 SLICE: Final = 1_000
 """The number of partitions scanned between two yields."""

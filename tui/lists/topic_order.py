@@ -7,8 +7,8 @@ from typing import Final
 
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
 from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
-from ktui.tui.lists.slices import Steps
 
 SortKey = Callable[[Topic], int | None]
 """A function that returns a topic's rank, or None if its value is unknown."""

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.tui.problems.descriptions import problem_title
 from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problems
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_BROKER_RESPONDS, NO_VISIBLE_TOPICS_MESSAGE
 
 

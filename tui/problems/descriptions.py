@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.errors import FailureKind
-from ktui.adapters.common.formats import and_more, plural
+from ktui.adapters.common.formats import and_more, counted, plural
 from ktui.adapters.common.formats import join_with_conjunction as join_with_conjunction
 from ktui.adapters.common.shell_words import Positional, join_ktui_args
 from ktui.adapters.problems.model import (
@@ -21,7 +21,7 @@ from ktui.adapters.problems.model import (
 from ktui.frozen import frozen
 from ktui.tui.problems._partition_counts import impact_counts
 from ktui.tui.text._voter_steps import add_voter_step, replace_voter_steps
-from ktui.tui.text.formats import age, counted, number, rate
+from ktui.tui.text.formats import age, number, rate
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.formats import plural
+from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.problems.model import Problem, ProblemImpact, ProblemKind, Severity, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.problems._partition_counts import impact_counts
@@ -22,7 +22,7 @@ from ktui.tui.problems.descriptions import (
 )
 from ktui.tui.problems.outage import summarize_outage
 from ktui.tui.problems.recovery import describe_recovery, describe_step
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.read_failures import zookeeper_error
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter

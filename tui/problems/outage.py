@@ -15,13 +15,13 @@ from ktui.adapters.cluster.problems.controllers import (
 )
 from ktui.adapters.cluster.problems.quorum_lag import lagging_voters
 from ktui.adapters.cluster.problems.stalls import count_stalled
+from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.aliases import field_aliases
 from ktui.frozen import frozen
 from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.recovery import describe_recovery, describe_step
-from ktui.tui.text.formats import counted
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cut, text_width

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.common.formats import plural
+from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.problems.model import ProblemKind, SuggestedAction
 from ktui.adapters.problems.recovery import RecoveryStep
 from ktui.tui.problems.descriptions import _start_verb, join_with_conjunction, next_step
-from ktui.tui.text.formats import counted
 
 _MAX_NAMED_BROKERS: Final = 6
 

@@ -6,10 +6,11 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE, fit_problem_title, problem_title
-from ktui.tui.text.formats import age, counted, number
+from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator

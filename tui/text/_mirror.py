@@ -7,7 +7,8 @@ from typing import Final
 from ktui.adapters._mirror.model import Flow, MirroredTopic, Readiness, StandbyGroup
 from ktui.adapters._topic_diff.compare import Difference, DifferenceKind
 from ktui.adapters.common.errors import AdapterError
-from ktui.tui.text.formats import UNKNOWN, age, counted, number
+from ktui.adapters.common.formats import counted
+from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.widgets.text.cells import Tone
 
 TARGET_ONLY: Final = (

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ktui.tui.text.formats import counted, size_with_unit
+from ktui.adapters.common.formats import counted
+from ktui.tui.text.formats import size_with_unit
 
 if TYPE_CHECKING:
     from ktui.adapters.backups.backup import BackupResult

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from ktui.adapters.common.formats import plural
+from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.connectors.model import FAILED, RUNNING
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
-from ktui.tui.text.formats import counted, ids
+from ktui.tui.text.formats import ids
 from ktui.tui.text.sanitise import safe
 
 NO_CAUSE: Final = "the worker reported no cause"

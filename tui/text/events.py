@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.timeline.entries import EntryValue, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup
 from ktui.adapters.timeline.kinds import (
@@ -19,7 +20,7 @@ from ktui.adapters.timeline.kinds import (
 )
 from ktui.adapters.timeline.milestones import Milestone
 from ktui.tui.text import connector_events
-from ktui.tui.text.formats import age, counted, ids
+from ktui.tui.text.formats import age, ids
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.setting_rows import format_config_units
 from ktui.tui.text.times import TimeFormatter

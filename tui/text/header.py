@@ -8,10 +8,11 @@ from typing import Final
 from ktui.adapters.client.connections.config import is_production
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
+from ktui.adapters.common.formats import counted
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.text.application_rate import split_produce_rate
-from ktui.tui.text.formats import UNKNOWN, age, counted, spaced_rate
+from ktui.tui.text.formats import UNKNOWN, age, spaced_rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import CONNECTING, OK_SYMBOL, HealthIndicator
 from ktui.widgets.lines.segments import StatusSegment, required_width

@@ -8,8 +8,9 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.decoded_text import DecodedText
+from ktui.adapters.common.formats import counted
 from ktui.adapters.records.key_stats.model import MIN_COVERAGE, KeyShare, KeyStats, Percentiles, SkewCause
-from ktui.tui.text.formats import age, counted, first_few, number, size, size_with_unit
+from ktui.tui.text.formats import age, first_few, number, size, size_with_unit
 from ktui.tui.text.labels import EMPTY
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone

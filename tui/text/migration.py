@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Migration
-from ktui.tui.text.formats import age, counted, ids, number
+from ktui.adapters.common.formats import counted
+from ktui.tui.text.formats import age, ids, number
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 
 MAX_DUAL_WRITE_AGE_S = 15.0

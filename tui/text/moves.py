@@ -5,8 +5,9 @@ from __future__ import annotations
 import heapq
 from collections.abc import Sequence
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import Move
-from ktui.tui.text.formats import counted, size
+from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 

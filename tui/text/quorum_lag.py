@@ -10,7 +10,8 @@ from ktui.adapters.cluster.problems.quorum_lag import (
     is_caught_up,
     lagging_voters,
 )
-from ktui.tui.text.formats import age, counted
+from ktui.adapters.common.formats import counted
+from ktui.tui.text.formats import age
 from ktui.widgets.text.cells import TextRun, Tone
 
 __all__ = [

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from ktui.adapters.common.formats import format_throughput
+from ktui.adapters.common.formats import counted, format_throughput
 from ktui.adapters.rates.partition_history import MAX_HISTORY_PARTITIONS
 from ktui.adapters.rates.snapshot import RatesSnapshot
-from ktui.tui.text.formats import counted, number, rate
+from ktui.tui.text.formats import number, rate
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone, line
 from ktui.widgets.text.fitting import wrap_line

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.restarts.model import MissingEvidence, Precondition, ReasonKind, StopVerdict, UnsafeReason
 from ktui.tui.text._voter_steps import replace_voter_steps
-from ktui.tui.text.formats import age, counted
+from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 
 

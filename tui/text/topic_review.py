@@ -7,6 +7,7 @@ from datetime import UTC
 from typing import Final, NamedTuple
 
 from ktui.adapters._topic_users.wording import gap_text, user_label
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.shell_words import Positional
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.review.log_config import TIMESTAMP_LIMIT, LogConfig
@@ -30,7 +31,7 @@ from ktui.adapters.review.model import (
 )
 from ktui.adapters.transactions.model import PartitionTransaction
 from ktui.adapters.transactions.verdict import TransactionStatus
-from ktui.tui.text.formats import age, counted, duration_ms, first_few, ids, size_with_unit
+from ktui.tui.text.formats import age, duration_ms, first_few, ids, size_with_unit
 from ktui.tui.text.transactions import verdict_reason
 
 NO_CONSUMER_CAVEAT: Final = (

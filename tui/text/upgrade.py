@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION
+from ktui.adapters.common.formats import counted
 from ktui.adapters.upgrades.facts import UpgradeFacts
 from ktui.adapters.upgrades.findings import Finding, FindingSeverity, UpgradeReport
 from ktui.adapters.upgrades.levels import NEWEST, is_reversible, level_text
 from ktui.adapters.upgrades.route import final_updates, has_migration_started, instruction
-from ktui.tui.text.formats import counted
 
 
 def describe_cluster_state(facts: UpgradeFacts) -> str:

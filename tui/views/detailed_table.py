@@ -8,9 +8,9 @@ from typing import ClassVar, Final
 from textual import on
 from textual.widget import Widget
 
+from ktui.adapters.common.steps import Steps
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.rebuild import IncrementalRebuilder
-from ktui.tui.lists.slices import Steps
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import HEADER_HEIGHT, BigTable

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.commands import key_text
 from ktui.tui.actions.screen import Screen
-from ktui.tui.text.formats import counted
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width
 

@@ -7,10 +7,10 @@ from typing import Final
 
 from textual.widget import Widget
 
+from ktui.adapters.common.steps import Steps
 from ktui.tui.cells.row_order import ArrangedRows, RowCriteria, arrange_rows, reapply_order
 from ktui.tui.lists.cached_order import RESORT_S
 from ktui.tui.lists.rebuild import IncrementalRebuilder
-from ktui.tui.lists.slices import Steps
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 

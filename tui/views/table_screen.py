@@ -8,6 +8,8 @@ from typing import Final
 
 from textual import on
 
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
 from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Resource
@@ -15,10 +17,9 @@ from ktui.tui.cells.row_order import CellSort, RowCriteria, starts_descending
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import InputPriority
-from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.sort_argument import parse_sort_argument
 from ktui.tui.text.chart_data import file_stem
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.messages import OthersInSight, Say
 from ktui.tui.views.table_arranger import TableArranger

@@ -8,6 +8,7 @@ from typing import ClassVar
 from textual import on
 from textual.widget import Widget
 
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.command import CommandError
@@ -16,7 +17,6 @@ from ktui.tui.cells.rates import IN_TABLES, SparkWidths
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text.verdict import NO_VISIBLE_TOPICS_MESSAGE
 from ktui.tui.views.messages import OthersInSight
 from ktui.tui.views.table_screen import TableScreen

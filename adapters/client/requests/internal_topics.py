@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping
 from typing import Final
 
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import fetch_metadata

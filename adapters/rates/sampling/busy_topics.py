@@ -7,7 +7,7 @@ from math import ceil
 from typing import Final
 
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.rates.frames import Steps
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.tracker import TopicRateTracker
 from ktui.aliases import method_aliases
 
@@ -40,7 +40,7 @@ class BusyTopics:
         self._topics: TopicMap | None = None
         self.is_small = False
 
-    def update_metadata(self, topics: TopicMap, watched: Collection[str], gone: set[str]) -> Steps:
+    def update_metadata(self, topics: TopicMap, watched: Collection[str], gone: set[str]) -> Steps[None]:
         """Synchronise the set with the cluster's topics and the `watched` topics, yielding to the event loop.
 
         The names of deleted and recreated topics are added to `gone`.

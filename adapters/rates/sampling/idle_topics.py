@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence, Set
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.rates.frames import Steps
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.tracker import ENTRY_BYTES, TOPIC_BYTES, TopicRateTracker
 from ktui.aliases import method_aliases
 
@@ -105,7 +105,7 @@ class IdleTopics:
     def __init__(self) -> None:
         self._known: dict[str, array[int]] = {}
 
-    def classify(self, look: OffsetSample, verdict: list[IdleCheckResult]) -> Steps:
+    def classify(self, look: OffsetSample, verdict: list[IdleCheckResult]) -> Steps[None]:
         """Classify each sampled topic as active, idle or unknown by comparing it with its previous sample.
 
         Yields to the event loop, and appends the result to `verdict`.

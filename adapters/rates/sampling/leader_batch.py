@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.offsets.table import EndOffsets, OffsetRows
 from ktui.adapters.client.requests.offsets.template import RepeatedResponses
 from ktui.adapters.common.errors import AdapterError

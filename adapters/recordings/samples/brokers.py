@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.protocol.primitive_types import WireReader
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.cluster.model import ClusterSnapshot

@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common._request_errors import kafka_error
 from ktui.adapters.common.errors import (

@@ -14,7 +14,7 @@ from ktui.adapters.client._time_lookup.results import (
     UntimedRecordsError,
 )
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import (

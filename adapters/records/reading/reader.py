@@ -14,8 +14,8 @@ from ktui.adapters.client.connections.frame_reader import recycle_buffer
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import NodeLink
 from ktui.adapters.client.connections.response_times import timed
-from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS, ErrorCode
-from ktui.adapters.client.protocol.error_codes import describe_error_code
+from ktui.adapters.client.protocol.error_code_list import AUTHORIZATION_ERRORS
+from ktui.adapters.client.protocol.error_codes import ErrorCode, describe_error_code
 from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, fetch_error
 from ktui.adapters.client.requests.fetch_wire import (
     NOTHING,

@@ -8,7 +8,7 @@ from collections import Counter
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.groups.history import commit_patterns
 from ktui.adapters.groups.history.commit_patterns import GroupCommitPatterns

@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups import group_lists, lag, oneshot, schedule
 from ktui.adapters.groups import poller as watch_module

@@ -7,7 +7,7 @@ import pytest
 
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import API_KEY
 from ktui.adapters.client.retries import NO_RETRY
 from ktui.adapters.cluster.partitions import Partition, build_table

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.polling.internal_topics import InternalTopicsPoller
 from ktui.tui.cli.cluster.doctor import _run_doctor

@@ -10,7 +10,7 @@ from typing import Any
 import click
 import pytest
 
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError
 from ktui.tui.cli import missing_names, suggestions
 from ktui.tui.cli.context_keys import TARGET

@@ -5,13 +5,14 @@ from collections.abc import Callable, Iterable
 import pytest
 
 from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
+from ktui.adapters.common.steps import Steps
 from ktui.tui.lists.partition_filters import (
     BrokerPartitionFilter,
     broker_partition_selector,
     unhealthy_partition_selector,
 )
 from ktui.tui.lists.selection import AllPartitions, PartitionSelector, TopicSelector
-from ktui.tui.lists.slices import SlicedRun, Steps, run_steps_sync
+from ktui.tui.lists.slices import SlicedRun, run_steps_sync
 from tests.tui.builders import large, partition, small, topic, without_broker_2
 
 

@@ -4,6 +4,7 @@ from datetime import timedelta, timezone
 
 import pytest
 
+from ktui.adapters.common.formats import counted
 from ktui.tui.cli.cluster.status_json import iso_timestamp
 from ktui.tui.text import formats
 from ktui.tui.text.times import TimeFormatter
@@ -53,8 +54,8 @@ def test_topic_ids_are_written_as_kafkas_tools_do() -> None:
 def test_counts_and_percents() -> None:
     assert formats.number(1224) == "1,224"
     assert formats.number(None) == "?"
-    assert formats.counted(1, "topic") == "1 topic"
-    assert formats.counted(2, "topic") == "2 topics"
+    assert counted(1, "topic") == "1 topic"
+    assert counted(2, "topic") == "2 topics"
     assert formats.percent(41, 100) == "41%"
     assert formats.percent(1, 0) == formats.percent(-1, 5) == formats.percent(6, 5) == "?"
     assert formats.signed_percent(0.104) == "+10%"

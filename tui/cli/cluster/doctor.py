@@ -15,6 +15,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, ConfigError, WrongClusterError, ZooKeeperConnectError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.live.advice import zookeeper_advice
 from ktui.tui.cli.colour import supports_colour
@@ -26,7 +27,6 @@ from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.printing import print_lines
 from ktui.tui.profiles.config import config_path
 from ktui.tui.profiles.redaction import redact_config
-from ktui.tui.text.formats import counted
 
 MAX_BUNDLE_LOG_BYTES: Final = 200_000
 """The maximum number of bytes from the end of the log to include in a bundle."""

@@ -19,6 +19,7 @@ from ktui.adapters.authentication.certificate_validity import CertificateValidit
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError, ConnectStep
+from ktui.adapters.common.formats import counted
 from ktui.adapters.live.advice import connection_advice, controller_advice
 from ktui.adapters.live.diagnostics import (
     CONTROLLER,
@@ -31,7 +32,6 @@ from ktui.tui.cli.colour import colourise
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.profiles.config import config_path, read_config
 from ktui.tui.profiles.topic_patterns import regex_pattern_hint
-from ktui.tui.text.formats import counted
 from ktui.tui.text.labels import MODE_LABELS, release_label
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone

@@ -18,11 +18,10 @@ from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
 from ktui.tui.cli.colour import colourise, supports_colour
 from ktui.tui.cli.exits import ExitCode
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
 

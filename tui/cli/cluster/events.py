@@ -7,12 +7,12 @@ import asyncio
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.formats import counted
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import print_error, run_command
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.output import AsyncStdout
-from ktui.tui.text.formats import counted
 
 
 @click.command(cls=CliCommand)

@@ -20,6 +20,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, ConfigError, FailureKind, PromptRequiredError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.open_files import OPEN_FILES_ADVICE, TOO_MANY_OPEN_FILES, raise_open_file_limit
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.oneshot import OpenCluster, open_cluster
@@ -47,7 +48,7 @@ from ktui.tui.problems.verdict import format_unknown_areas
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.connection import unattended_connection_config
 from ktui.tui.profiles.profile import Profile
-from ktui.tui.text.formats import UNKNOWN, counted, number
+from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
 

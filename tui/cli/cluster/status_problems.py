@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, SuggestedAction
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.adapters.problems.tracker import ProblemsSnapshot
@@ -15,7 +16,7 @@ from ktui.tui.problems._severity_words import SEVERITY_WORDS
 from ktui.tui.problems.descriptions import SEVERITY_TONE, describe_effect, problem_title, shell_step
 from ktui.tui.problems.document import problem_document
 from ktui.tui.problems.recovery import describe_recovery
-from ktui.tui.text.formats import age, counted
+from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 
 _AREA_LABELS: Final = {

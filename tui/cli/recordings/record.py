@@ -12,7 +12,7 @@ import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.formats import format_limit, format_size
+from ktui.adapters.common.formats import counted, format_limit, format_size
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.sizes import parse_size_bytes
 from ktui.tui.cli.connect_option import connect_option, with_connect
@@ -20,7 +20,6 @@ from ktui.tui.cli.exits import run_command, write_error
 from ktui.tui.cli.help_pages import CliCommand
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.param_types import Seconds
-from ktui.tui.text.formats import counted
 from ktui.tui.text.labels import MODE_LABELS
 from ktui.tui.text.sanitise import safe
 

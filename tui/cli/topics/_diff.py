@@ -9,12 +9,12 @@ from typing import Final
 from ktui.adapters._topic_diff.compare import Difference, DifferenceKind, compare_topics, select_topics
 from ktui.adapters._topic_diff.unchecked import Unchecked
 from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.topic_patterns import matches
 from ktui.tui.cli._two_clusters import NamedCluster, open_named
 from ktui.tui.cli.exits import ExitCode, print_error
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 
 _EXISTENCE: Final = {

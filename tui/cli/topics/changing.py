@@ -20,6 +20,7 @@ from ktui.adapters.changes.topic_checks import TopicMissingError
 from ktui.adapters.changes.topic_spec import DeleteTopic
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_ids import topic_id_text
+from ktui.adapters.common.formats import counted
 from ktui.adapters.live.oneshot import open_cluster
 from ktui.adapters.polling.scope import CHANGE
 from ktui.tui.cli.changes.change_command import CONFIRMED
@@ -32,7 +33,7 @@ from ktui.tui.cli.changes.run_change import (
     report_outcome,
 )
 from ktui.tui.cli.exits import ExitCode, print_error, print_note, run_command
-from ktui.tui.text.formats import counted, number, size_with_unit
+from ktui.tui.text.formats import number, size_with_unit
 from ktui.tui.text.sanitise import safe
 
 

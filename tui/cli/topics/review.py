@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.live.oneshot import open_cluster, require_topics
 from ktui.adapters.review.model import Finding, Skew, TopicReview, Unchecked, reclaimable_bytes
@@ -22,7 +22,7 @@ from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
 from ktui.tui.cli.progress_line import ProgressLine
-from ktui.tui.text.formats import counted, size
+from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.topic_review import describe_totals, explain
 from ktui.widgets.text.cells import Tone

@@ -9,13 +9,14 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.rates.keys import BytesRate, MeasuredRate
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cli.cluster.status_json import ClassifiedPartition
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text._partition_states import partition_state_text, topic_state_text
-from ktui.tui.text.formats import UNKNOWN, counted, number, rate, size, size_with_unit, topic_id
+from ktui.tui.text.formats import UNKNOWN, number, rate, size, size_with_unit, topic_id
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topic.deletion_status import describe_deletion
 from ktui.widgets.text.cells import TextRun, Tone, plain

@@ -14,6 +14,7 @@ import click
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.live.broker_lookup import create_broker_lookup
 from ktui.adapters.parsing.duration_text import format_exact_duration
 from ktui.adapters.parsing.timestamps import format_timestamp_ms, iso_utc, parse_timestamp_ms
@@ -24,7 +25,7 @@ from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_note
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.progress_line import ProgressLine
-from ktui.tui.text.formats import counted, rate
+from ktui.tui.text.formats import rate
 from ktui.tui.text.past_traffic import traffic_notes
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.charset import Charset, detect_charset

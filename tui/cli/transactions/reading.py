@@ -9,6 +9,7 @@ from typing import Any, Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import HIDDEN_TOPICS, ClusterSnapshot
+from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.oneshot import GroupReader
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.adapters.groups.waiting import WaitingGroups
@@ -21,7 +22,7 @@ from ktui.tui.cli.csv_output import print_csv
 from ktui.tui.cli.exits import ExitCode, print_error, print_note
 from ktui.tui.cli.printing import print_json, print_lines, print_read_failures
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.transactions import abort_command, format_groups, format_transactional_id, verdict_reason
 

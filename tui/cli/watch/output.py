@@ -10,10 +10,11 @@ from typing import Final
 
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.payloads import alert_document
+from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem
 from ktui.tui.cli.watch.printer import BackgroundPrinter
 from ktui.tui.problems.descriptions import describe_effect, problem_title, shell_step
-from ktui.tui.text.formats import age, counted
+from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 
 _OUTPUT: Final = BackgroundPrinter(1)

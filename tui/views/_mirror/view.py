@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final
 
-from ktui.adapters.common.steps import StepTimer
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text import _mirror as words
-from ktui.tui.text.formats import age, counted
+from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views._mirror import rows
 from ktui.tui.views._mirror.monitor import MirrorMonitor, PeerReport

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, ClassVar, Final, Generic, TypeVar
 
 from ktui.adapters.acls.queries import has_no_authorizer
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
 from ktui.tui.views.acls import rows as acl_rows
 from ktui.tui.views.periodic_reader import PeriodicReader

@@ -17,6 +17,7 @@ from ktui.adapters.changes.reassignments.balance_request import (
 from ktui.adapters.changes.reassignments.batched.journal import MoveJournal
 from ktui.adapters.changes.reassignments.batched.journal_file import find_journal
 from ktui.adapters.changes.reassignments.broker_rates import format_rate
+from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
@@ -25,7 +26,7 @@ from ktui.tui.dialogs.host import DialogFactory, DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.problems.descriptions import DISK_RELIEF_PERCENT
 from ktui.tui.resources.brokers import SelectedBroker
-from ktui.tui.text.formats import counted, ids, number
+from ktui.tui.text.formats import ids, number
 from ktui.tui.views.balance.dialog import BalanceDialog, CancelBalanceDialog
 from ktui.tui.views.balance.running import RUNNING
 from ktui.tui.views.messages import Navigate

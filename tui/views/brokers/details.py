@@ -9,6 +9,8 @@ from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
 from ktui.tui.cells.loss_lines import _loss_lines
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
@@ -20,9 +22,8 @@ from ktui.tui.lists.partition_filters import (
     broker_partition_selector,
     unhealthy_on_broker_selector,
 )
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import describe_consequences
-from ktui.tui.text.formats import counted, size
+from ktui.tui.text.formats import size
 from ktui.tui.text.labels import STATE_TONE
 from ktui.tui.text.names import short_name
 from ktui.tui.text.node_states import node_label, node_symbol

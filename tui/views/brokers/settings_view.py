@@ -11,13 +11,13 @@ from textual.widget import Widget
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.config_details import ConfigDetails
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers import settings_rows as broker_settings
 from ktui.tui.views.help_page import HelpPage

@@ -12,6 +12,7 @@ from textual.widget import Widget
 from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
@@ -19,7 +20,6 @@ from ktui.tui.cells.rates import RATE, RateRenderer
 from ktui.tui.cells.response_times import response_cell, response_column
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.labels import CORDONED_LABEL
 from ktui.tui.text.latency import slow_brokers_text

@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.formats import and_more, first_few
+from ktui.adapters.common.formats import and_more, counted, first_few
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
 from ktui.adapters.groups.causes.finding import (
@@ -29,7 +29,7 @@ from ktui.adapters.groups.causes.inconclusive import MAX_INSPECTION_S, is_inconc
 from ktui.adapters.groups.causes.stalls import has_paused, is_off_by_one
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text._subscriptions import subscription_terms
-from ktui.tui.text.formats import age, counted, number, rate
+from ktui.tui.text.formats import age, number, rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.transactions import abort_command, fence_command
 

@@ -11,6 +11,7 @@ from textual import on
 from ktui.adapters.acls.model import quote_if_padded
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.finding import Finding, LagCause
 from ktui.adapters.groups.causes.inconclusive import is_inconclusive, with_known_stalls
@@ -20,7 +21,6 @@ from ktui.adapters.groups.model import GroupDetail
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.descriptions import problem_title
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.formats import age

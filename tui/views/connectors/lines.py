@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.connectors.causes import summarize_trace
 from ktui.adapters.connectors.model import FAILED, RUNNING, STOPPED, Connector
 from ktui.tui.text.connector_events import NO_CAUSE, format_tasks
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.causes import summarize_trace
 from ktui.adapters.connectors.model import FAILED, SINK, Connector, ConnectorTask
@@ -14,7 +15,7 @@ from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.lag_cells import NONE
 from ktui.tui.cells.values import text_cell, time_cell
 from ktui.tui.text.connector_events import NO_CAUSE
-from ktui.tui.text.formats import UNKNOWN, counted, number
+from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.connectors.lines import connector_failures, state_cell, state_run, tasks_cell

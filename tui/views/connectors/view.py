@@ -8,12 +8,12 @@ from typing import ClassVar, Final
 from textual import on
 
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.connectors.model import Connector, ConnectorsSnapshot
 from ktui.adapters.groups.snapshot import NO_INTEREST, GroupInterest
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.connectors import SelectedConnector
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe

@@ -8,10 +8,10 @@ from typing import ClassVar
 from textual import on
 
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
 from ktui.adapters.dead_letters.names import may_be_dead_letter_topic
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.resources.dead_letters import SCREEN
-from ktui.tui.text.formats import counted
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.topics.view import TopicsView

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.dead_letters.differences import differing_parts
 from ktui.adapters.dead_letters.letter import (
@@ -24,7 +25,6 @@ from ktui.adapters.records.decoding.json_text import indent_json, is_json
 from ktui.adapters.records.record import Headers, Record
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.dead_letters.rows import format_origin

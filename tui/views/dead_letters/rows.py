@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Set
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.dead_letters.causes import CauseCount, CauseReport, DeadLetterSummary
 from ktui.adapters.dead_letters.letter import MAX_SEND_BACKS, LetterId, SourceLocation, valid_timestamp
 from ktui.tui.cells.values import text_cell, time_cell
 from ktui.tui.text.dead_letters import NO_CAUSE_IN_HEADERS, cause_parts
-from ktui.tui.text.formats import UNKNOWN, counted, number
+from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.tables.rows import Row

@@ -9,7 +9,9 @@ from textual import on
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.formats import counted
 from ktui.adapters.common.masking import Masks
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.dead_letters.causes import (
     CauseCount,
     CauseCounter,
@@ -23,10 +25,8 @@ from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.dead_letters import SCREEN, SelectedDeadLetters
 from ktui.tui.text.dead_letters import cause_text
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.dead_letters import rows
 from ktui.tui.views.dead_letters.comparison import DeadLetterDecoder, DeadLetterPair, pair_lines, read_pair

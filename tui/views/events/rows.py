@@ -10,6 +10,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final
 
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.timeline.changes import ChangeBlock
 from ktui.adapters.timeline.entries import EntryBatch, TimelineEntry
 from ktui.adapters.timeline.event_group import EventGroup, TimelineSnapshot
@@ -20,7 +22,6 @@ from ktui.frozen import frozen
 from ktui.tui.cells.values import time_cell
 from ktui.tui.console._saved.history import TimelineWithHistory
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import (
     OBSERVED,
     describe_consequences,
@@ -31,7 +32,7 @@ from ktui.tui.text.events import (
     event_group_tone,
     short_outcome,
 )
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone

@@ -9,6 +9,7 @@ from typing import ClassVar
 from textual import on
 from textual.widget import Widget
 
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.timeline.entries import TimelineEntry
 from ktui.adapters.timeline.milestones import Milestone
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -17,7 +18,6 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.event_json import entry_line
 from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import OBSERVED, summarize_event_group
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import DetailedTableView

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.groups.history.events import GroupEvent, GroupEventKind, group_events, members_at
 from ktui.adapters.groups.history.lag import GroupHistory, LagPeriod
 from ktui.adapters.groups.model import PAST_STEP_S, LagTimeline, Member
 from ktui.tui.cells.values import time_cell
-from ktui.tui.text.formats import UNKNOWN, age, counted, number
+from ktui.tui.text.formats import UNKNOWN, age, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.widgets.charts.area_chart import AreaData, Points, area_chart

@@ -6,9 +6,10 @@ from collections.abc import Mapping, Sequence
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType
 from ktui.tui.cells.lag_cells import committed_cell, is_behind, part_lag_cell, time_lag_cell
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.detailed_table import heading

@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import Final
 
 from ktui.adapters.acls.model import quote_if_padded
+from ktui.adapters.common.formats import counted
 from ktui.adapters.groups._topology import Topology
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition, LagStatus, Member
 from ktui.tui.cells.group_cells import group_state, group_type_label, state_cell
@@ -23,7 +24,7 @@ from ktui.tui.cells.lag_cells import (
 )
 from ktui.tui.cells.values import text_cell
 from ktui.tui.text._subscriptions import subscription_terms
-from ktui.tui.text.formats import UNKNOWN, counted, number
+from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups.notes import RetentionLookup, offset_warnings
 from ktui.widgets.tables.rows import Row

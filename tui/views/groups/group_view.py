@@ -10,6 +10,7 @@ from textual import on
 
 from ktui.adapters.changes.groups.offsets_file import format_offsets_csv
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListing, GroupPartition
 from ktui.adapters.groups.snapshot import GroupInterest
@@ -20,7 +21,6 @@ from ktui.tui.exports.new_files import write_new_files
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text import setting_rows
 from ktui.tui.text.chart_data import file_stem
-from ktui.tui.text.formats import counted
 from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.unsupported import GROUPS_UNSUPPORTED

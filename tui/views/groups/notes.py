@@ -8,12 +8,12 @@ from typing import Final
 
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicMap, TopicSettings
-from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.formats import and_more, counted
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, GroupType, LagStatus
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.lag_cells import STATUS_TONE
-from ktui.tui.text.formats import age, counted
+from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone
 

@@ -10,7 +10,7 @@ from math import inf
 from typing import Final
 
 from ktui.adapters.acls.model import quote_if_padded
-from ktui.adapters.common.steps import sorted_in_steps
+from ktui.adapters.common.steps import Steps, sorted_in_steps
 from ktui.adapters.groups.model import GroupDetail, GroupListing, LagStatus
 from ktui.adapters.groups.snapshot import GroupsSnapshot
 from ktui.tui.cells.group_cells import group_state, group_type_label, members_cell, state_cell
@@ -27,7 +27,6 @@ from ktui.tui.cells.lag_cells import (
     trend_cell,
 )
 from ktui.tui.cells.rates import SparkWidths
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row

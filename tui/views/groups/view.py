@@ -8,12 +8,12 @@ from typing import ClassVar
 from textual import on
 
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupInterest
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.cached_order import RESORT_S
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.groups import SelectedGroup
 from ktui.tui.text.formats import number
 from ktui.tui.text.internal_topics import no_groups_hint, no_groups_reason

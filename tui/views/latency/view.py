@@ -7,11 +7,11 @@ from typing import ClassVar
 
 from textual import on
 
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.latency.model import BrokerLatency
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.cells.rates import SparkWidths
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.latency import slow_brokers_text
 from ktui.tui.views.detailed_table import DetailedTableView, heading

@@ -10,12 +10,12 @@ from textual.widget import Widget
 from ktui.adapters.changes.log_level_timers import LevelTimer, LogLevelTimers
 from ktui.adapters.changes.loggers import read_loggers
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.loggers import SelectedLogger
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.log_levels import rows

@@ -7,10 +7,10 @@ from itertools import chain, islice
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.formats import counted
 from ktui.adapters.restarts.model import NodeRole, ReasonKind, StopVerdict
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
-from ktui.tui.text.formats import counted
 from ktui.tui.text.stop_reasons import describe_blocker, describe_stop_reason, format_nodes, unverified_list
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.may_stop.poller import StopPollResult

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.restarts.rolling_restart import NodeRestart, RestartAdvice, RestartStage, RollingRestart
 from ktui.tui.problems.descriptions import problem_title
-from ktui.tui.text.formats import age, counted, ids, number
+from ktui.tui.text.formats import age, ids, number
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.may_stop.details import bullet_lines
 from ktui.widgets.text.cells import Line, TextRun, Tone

@@ -10,6 +10,7 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import ClusterSnapshot, ReadFailure
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.restarts.judge import node_ids
 from ktui.adapters.restarts.model import ReasonKind, StopVerdict
@@ -18,7 +19,6 @@ from ktui.adapters.restarts.rolling_restart import RestartAdvice, RestartStage, 
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView

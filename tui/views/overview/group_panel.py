@@ -8,12 +8,13 @@ from typing import Final
 
 from ktui.adapters.cluster.problems.node_states import count_brokers_up
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.formats import counted
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import GroupInterest, GroupsSnapshot
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.lag_cells import CATCHES_UP, is_behind, is_keeping_up, time_lag_cell
-from ktui.tui.text.formats import counted, number, rate
+from ktui.tui.text.formats import number, rate
 from ktui.tui.text.internal_topics import no_groups_reason
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import Broker
+from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.adapters.problems.recovery import recovery_steps
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -21,7 +22,7 @@ from ktui.tui.problems.lines import (
 )
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.problems.verdict import _with_cluster_counts, headline
-from ktui.tui.text.formats import age, counted
+from ktui.tui.text.formats import age
 from ktui.tui.text.verdict import OK_SYMBOL
 from ktui.tui.views.brokers.rows import address_and_rack, describe_broker_outage
 from ktui.tui.views.overview.facts import OverviewFacts, RowLink

@@ -9,6 +9,7 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import DiskSizes, ReadFailure
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.adapters.problems.model import ProblemKind
 from ktui.adapters.rates.busiest import BusyTopic, busiest_topics, unmeasured_topics
@@ -19,7 +20,6 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner, PartitionImpact
 from ktui.tui.lists.ordering import NameAndBytes, largest_topics
 from ktui.tui.lists.rebuild import IncrementalRebuilder
-from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.locations import problem_location
 from ktui.tui.resources.partitions import offline_commands

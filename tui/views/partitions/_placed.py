@@ -7,10 +7,11 @@ from collections.abc import Hashable, Iterable
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.selection import PartitionSelector
-from ktui.tui.text.formats import counted, ids
+from ktui.tui.text.formats import ids
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage
 from ktui.tui.views.partitions.view import PartitionTableView

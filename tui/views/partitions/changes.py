@@ -13,6 +13,7 @@ from ktui.adapters.changes.reassignments.partition_selection import electable_pa
 from ktui.adapters.changes.reassignments.request import DRAIN_BROKER_LABEL, ReassignmentRequest
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.problems.notes import safe_replication_factor
+from ktui.adapters.common.formats import counted
 from ktui.adapters.placement.model import PlacementPlan
 from ktui.adapters.problems.model import ProblemKind
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -23,7 +24,7 @@ from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.resources.brokers import SelectedBroker
-from ktui.tui.text.formats import counted, size
+from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.balance.dialog import BatchedRunDialog
 from ktui.tui.views.messages import Navigate

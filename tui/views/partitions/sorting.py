@@ -11,13 +11,12 @@ from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.replica_sets import lookup_replicas
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.common.steps import ITEMS_PER_STEP
+from ktui.adapters.common.steps import ITEMS_PER_STEP, Steps
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.cells.rates import RATE
 from ktui.tui.lists.ordering import LIMIT, KeyOrder, smallest_entries
 from ktui.tui.lists.partition_health import out_of_sync_counts, severity_ranks
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SelectedPartitions
-from ktui.tui.lists.slices import Steps
 from ktui.tui.views.partitions.rows import SIZE
 
 PartitionSortKey = Callable[[Topic], Sequence[int]]

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.elect_unclean import ElectUnclean, ElectUncleanOperation, offline_topics
+from ktui.adapters.common.formats import counted
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.feed_calls import run_on_feed
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.dialogs.opening import show_change_form
 from ktui.tui.resources.brokers import SelectedBroker
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:

@@ -13,6 +13,8 @@ from ktui.adapters.cluster._cordons import is_broker_cordoned
 from ktui.adapters.cluster._partition_states import lasting_stalls
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
 from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
@@ -25,10 +27,9 @@ from ktui.tui.lists.cached_order import CachedOrder
 from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.partition_filters import BrokerPartitionFilter
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionSelector, TopicSelector
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.partitions import offline_commands
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.views.brokers import rows as brokers
 from ktui.tui.views.help_page import HEALTH, LEADER, REPLICAS, HelpPage

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC, TRANSACTION_TOPIC
+from ktui.adapters.common.formats import counted
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
@@ -13,7 +14,7 @@ from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.frozen import frozen
 from ktui.tui.lists.impact import ImpactLevel, PartitionImpact
 from ktui.tui.problems.descriptions import join_with_conjunction
-from ktui.tui.text.formats import age, counted, number
+from ktui.tui.text.formats import age, number
 from ktui.tui.text.names import short_name
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topics.consumers import UNKNOWN_CONSUMERS, ConsumerIndex

@@ -16,11 +16,11 @@ from ktui.adapters.cluster._partition_states import (
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.snapshot import EMPTY_RATES, RatesSnapshot
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates, describe_impact
 from ktui.tui.lists.selection import TopicSelector
-from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.topic_order import OrderedTopics, health_sort_key, sort_topics
 from ktui.tui.text._partition_states import STATE_TEXTS
 from ktui.tui.text.formats import number, rate

@@ -7,13 +7,14 @@ from typing import Final
 
 from ktui.adapters.cluster.leaderless import has_electable_replica
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.common.formats import counted
 from ktui.adapters.problems.model import Problem, ProblemKind
 from ktui.adapters.problems.tracker import ProblemsSnapshot
 from ktui.tui.cells.loss_lines import _loss_lines
 from ktui.tui.lists.impact import PartitionImpact
 from ktui.tui.problems.descriptions import SEVERITY_TONE, problem_title
 from ktui.tui.problems.lines import HintLookup, impact_lines, next_step_line, problem_summary_lines
-from ktui.tui.text.formats import age, counted
+from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.brokers.rows import address_and_rack

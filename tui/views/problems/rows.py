@@ -15,6 +15,7 @@ from ktui.adapters.cluster.health import ALL_HEALTHY, PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import (
     BrokerStates,
@@ -27,7 +28,6 @@ from ktui.tui.cells.partition_cells import (
 from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.partition_health import HEALTHY_RANK, partitions_in_class, severity_ranks
 from ktui.tui.lists.selection import PartitionSelector, SelectedPartitions
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text._partition_states import partition_state_text
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe

@@ -10,6 +10,8 @@ from textual import on
 
 from ktui.adapters.cluster._partition_states import lasting_stalls, problem_partitions
 from ktui.adapters.cluster.problems.stalls import Stalls
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.tui.actions.command import CommandError
@@ -21,7 +23,6 @@ from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.impact import NO_IMPACT, ImpactScanner
 from ktui.tui.lists.selection import TopicSelector
-from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.all_clear import no_problems_message
 from ktui.tui.problems.descriptions import next_step
 from ktui.tui.problems.locations import problem_location
@@ -29,7 +30,7 @@ from ktui.tui.problems.verdict import format_unknown_areas, snoozed_root_problem
 from ktui.tui.resources.brokers import SelectedBroker
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.resources.transactions import SelectedTransaction, blocking_transaction
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.read_failures import MAX_FAILURE_LINES
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView, heading

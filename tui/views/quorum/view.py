@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import Mode, QuorumReplica
+from ktui.adapters.common.steps import Steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.brokers import _SelectedReplica
 from ktui.tui.text.labels import MODE_LABELS
 from ktui.tui.views.detailed_table import DetailPanel

@@ -8,10 +8,10 @@ from typing import Final
 
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus
-from ktui.adapters.common.formats import format_throughput
+from ktui.adapters.common.formats import counted, format_throughput
 from ktui.aliases import method_aliases
 from ktui.tui.cells.values import size_cell
-from ktui.tui.text.formats import UNKNOWN, age, counted, ids, percent, rate
+from ktui.tui.text.formats import UNKNOWN, age, ids, percent, rate
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, TextRun, Tone

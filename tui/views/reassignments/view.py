@@ -11,10 +11,10 @@ from textual.widget import Widget
 from ktui.adapters.changes.reassignments.progress import ReassignmentProgress, fetch_reassignment_progress
 from ktui.adapters.changes.reassignments.throttle import ThrottleStatus, fetch_throttle_status
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection, group_by_topic
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.balance.banner import BalanceBanner
 from ktui.tui.views.help_page import HelpPage

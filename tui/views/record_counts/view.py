@@ -11,6 +11,8 @@ from textual.message import Message
 from textual.timer import Timer
 from textual.widget import Widget
 
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.records.query_spec import RecordCounts, RecordField
 from ktui.adapters.records.tail_snapshot import StopReason, TailSnapshot, TailState
 from ktui.adapters.records.tail_spec import TailSpec
@@ -19,8 +21,6 @@ from ktui.tui.actions.command import CommandError
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.search_messages import describe_search_progress
-from ktui.tui.lists.slices import Steps
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate

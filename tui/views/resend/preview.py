@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.records.resend.draft import EditResult, ResendDraft
 from ktui.adapters.records.resend.lookups import NewerRecords
 from ktui.adapters.records.resend.parts import EditFormat
-from ktui.tui.text.formats import counted, first_few
+from ktui.tui.text.formats import first_few
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, TextRun, Tone
 

@@ -12,15 +12,15 @@ from textual import on
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ReadFailure
-from ktui.adapters.common.steps import StepTimer
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps, StepTimer
 from ktui.adapters.parsing.durations import parse_duration_ms
 from ktui.adapters.review.model import DEFAULT_IDLE_MS, Finding, FindingKind, TopicReview
 from ktui.adapters.review.reviewer import TopicReviewer
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
-from ktui.tui.text.formats import age, counted, duration_ms, number
+from ktui.tui.text.formats import age, duration_ms, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.topic_review import describe_totals, explain
 from ktui.tui.views.detailed_table import DetailedTableView, heading

@@ -10,12 +10,12 @@ from textual import on
 from textual.binding import Binding, BindingType
 
 from ktui.adapters.cluster.model import ReadFailure
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.schemas.subject_cache import SchemaUsage, ShownSubjects, SubjectCache, parse_schema_id
 from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, SubjectVersion, subject_topic
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.schemas import SelectedSubject
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe

@@ -7,12 +7,12 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.record import Record
 from ktui.tui.exports.new_files import _new_export
 from ktui.tui.exports.record_json import record_line
 from ktui.tui.text.chart_data import file_stem
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
 

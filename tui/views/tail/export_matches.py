@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, TextIO
 
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.queries.field_reader import FieldReader, prepare
 from ktui.adapters.records.queries.field_syntax import DEFAULT_FIELDS
@@ -26,7 +27,6 @@ from ktui.tui.exports.new_files import _new_export
 from ktui.tui.exports.record_fields import fields_csv
 from ktui.tui.exports.record_json import record_line
 from ktui.tui.text.chart_data import file_stem
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail.queries import fixed_start
 from ktui.tui.views.tail.read_options import create_decoder

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
-from ktui.adapters.common.formats import plural
+from ktui.adapters.common.formats import counted, plural
 from ktui.adapters.records._account import START_GAPS, GapKind
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.plain import decode_prefix, decode_text
@@ -19,7 +19,7 @@ from ktui.adapters.records.tail_snapshot import RecordWindow, TailCounts, TailSn
 from ktui.adapters.records.tail_start import Earliest, LastRecords, Latest, Offset, Since, Start, StartOffsets
 from ktui.aliases import method_aliases
 from ktui.tui.lists.search_messages import describe_search_progress
-from ktui.tui.text.formats import UNKNOWN, counted, number, rate
+from ktui.tui.text.formats import UNKNOWN, number, rate
 from ktui.tui.text.labels import ABSENT, EMPTY
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter

@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.common.decoded_text import DecodedText, RecordPart, TextForm
+from ktui.adapters.common.formats import counted
 from ktui.adapters.dead_letters.conventions import CONVENTIONS
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_text import indent_json, is_json
@@ -15,7 +16,7 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_snapshot import TailSnapshot
 from ktui.aliases import method_aliases
 from ktui.frozen import frozen
-from ktui.tui.text.formats import age, counted, size_with_unit
+from ktui.tui.text.formats import age, size_with_unit
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.tail.json_colours import highlight_json, unescape_unicode

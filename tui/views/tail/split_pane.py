@@ -8,8 +8,8 @@ from textual.containers import Container, Vertical
 from textual.content import Content
 from textual.geometry import Size
 
+from ktui.adapters.common.formats import counted
 from ktui.adapters.records.record import Record
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail.record_text import RecordDisplayOptions, lines_below, lines_beside
 from ktui.widgets.lines.line_widget import Note

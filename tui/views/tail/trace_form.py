@@ -10,6 +10,7 @@ from textual.widget import Widget
 
 from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.formats import counted
 from ktui.adapters.parsing.timestamps import format_timestamp_ms
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_values import key_text
@@ -19,7 +20,6 @@ from ktui.adapters.records.search.topics import match_topics, split_topic_list
 from ktui.adapters.records.tail_start import EARLIEST, parse_start
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import MAX_TIMESTAMP_S
 from ktui.tui.views.messages import Navigate, Say

@@ -9,10 +9,10 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.problems.node_states import broker_health
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text.events import describe_entry, entry_tone
 from ktui.tui.text.formats import UNKNOWN, rate
 from ktui.tui.text.node_states import node_label, node_symbol

@@ -9,18 +9,11 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
 from ktui.adapters.rates.snapshot import EMPTY_RATES
 from ktui.tui.cells.byte_rates import format_byte_rate
 from ktui.tui.cells.rates import RateRenderer, sparkline_samples
-from ktui.tui.text.formats import (
-    UNKNOWN,
-    counted,
-    duration_ms,
-    number,
-    size_with_unit,
-    spaced_rate,
-    topic_id,
-)
+from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size_with_unit, spaced_rate, topic_id
 from ktui.tui.text.labels import CLASS_TONE, PARTITION_CLASS_LABELS, topic_health_text
 from ktui.tui.text.node_states import topic_stall_label
 from ktui.tui.text.read_failures import missing_value_text

@@ -11,6 +11,7 @@ from textual.widget import Widget
 
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups.snapshot import GroupInterest
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
@@ -18,7 +19,6 @@ from ktui.tui.cells.rates import RateRenderer
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import SPACER_HEIGHT, DetailPanel

@@ -8,12 +8,13 @@ from typing import ClassVar
 from textual import on
 
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.rates import RATE
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.records import tail_filter
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Navigate

@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.formats import and_more
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
@@ -14,7 +15,6 @@ from ktui.adapters.problems.model import Problem, ProblemKind, Severity
 from ktui.adapters.problems.tracker import NOT_CHECKED, ProblemsSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.cells.lag_cells import is_late
-from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.descriptions import SEVERITY_SIGN, SEVERITY_TONE
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe

@@ -11,10 +11,11 @@ from textual.binding import Binding, BindingType
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.plan import ChangePlan, TopicImpact
 from ktui.adapters.changes.topic_spec import DeleteTopic
+from ktui.adapters.common.formats import counted
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.change_plan import refusal_lines, target_line, warning_lines
-from ktui.tui.text.formats import UNKNOWN, age, counted, number, rate, size_with_unit, topic_id
+from ktui.tui.text.formats import UNKNOWN, age, number, rate, size_with_unit, topic_id
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.terminal import is_served
 from ktui.widgets.text.cells import Line, TextRun, Tone, line

@@ -12,6 +12,7 @@ from ktui.adapters.cluster.health import ALL_HEALTHY
 from ktui.adapters.cluster.model import DiskSizes
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.formats import counted
 from ktui.adapters.connectors.model import CONNECT_NOT_CONFIGURED, SINK, ConnectorsSnapshot
 from ktui.adapters.dead_letters.names import has_dead_letter_name
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot
@@ -21,7 +22,7 @@ from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.cells.rates import OF_PARTITIONS, RateRenderer, shared_scale_max
 from ktui.tui.lists.partition_health import unhealthy_partition_indexes
 from ktui.tui.text.chart_data import max_sample_gap_s
-from ktui.tui.text.formats import UNKNOWN, counted, first_few, number
+from ktui.tui.text.formats import UNKNOWN, first_few, number
 from ktui.tui.text.past_traffic import backfilled_history
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading

@@ -10,6 +10,7 @@ from textual import on
 
 from ktui.adapters.cluster._partition_states import has_problem, lasting_stalls
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.rates.snapshot import RatesSnapshot
 from ktui.aliases import method_aliases
 from ktui.tui.actions.page_stack import Location, ScreenName
@@ -22,7 +23,6 @@ from ktui.tui.lists.cached_order import CachedOrder
 from ktui.tui.lists.offline_traffic import find_interrupted_topics
 from ktui.tui.lists.ordering import LIMIT, KeyOrder
 from ktui.tui.lists.selection import TopicSelector
-from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.topic_order import OrderedTopics, sort_topics
 from ktui.tui.resources.partitions import offline_commands
 from ktui.tui.text.formats import number

@@ -6,10 +6,11 @@ from collections.abc import Callable, Hashable, Iterator
 from typing import Final
 
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.formats import counted
 from ktui.adapters.transactions.model import PartitionTransaction
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.cells.values import text_cell
-from ktui.tui.text.formats import age, counted, number
+from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.transactions import format_groups, format_transactional_id, verdict_reason
 from ktui.widgets.tables.rows import Row

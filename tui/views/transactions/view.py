@@ -10,16 +10,16 @@ from typing import ClassVar, Final
 from textual import on
 
 from ktui.adapters.cluster.model import ReadFailure
-from ktui.adapters.common.steps import step_chunks
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps, step_chunks
 from ktui.adapters.transactions.model import TRANSACTIONS, PartitionTransaction, TransactionsSnapshot
 from ktui.adapters.transactions.verdict import MOST_SERIOUS_FIRST, TransactionStatus
 from ktui.tui.actions.commands import BY_NAME, how_to_run
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.transactions import SelectedTransaction
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.help_page import HelpPage

@@ -12,13 +12,13 @@ from textual import on
 from ktui.adapters.changes.shell import format_ktui_command
 from ktui.adapters.cluster.model import ReadFailure
 from ktui.adapters.common.errors import ConfigError
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.upgrades.check import UpgradeCheck
 from ktui.adapters.upgrades.findings import UpgradeReport
 from ktui.adapters.upgrades.levels import NEWEST, parse_release
 from ktui.tui.actions.page_stack import Location
 from ktui.tui.actions.selection import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.lists.slices import Steps
 from ktui.tui.resources.cluster import SelectedRelease
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe

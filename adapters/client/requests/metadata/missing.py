@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, run_steps
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 

@@ -7,8 +7,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST, metadata_layout
 from ktui.adapters.common.errors import VersionMismatchError

@@ -6,8 +6,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.protocol.error_codes import error_for_code
+from ktui.adapters.client.protocol.error_codes import ErrorCode, error_for_code
 from ktui.adapters.compat.readers import completion_message
 from ktui.adapters.records.reading.context import TailContext
 from ktui.adapters.records.reading.count_back import adjust_starts_for_gaps

@@ -8,7 +8,7 @@ import pytest
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AuthorizationError, ConnectError, ConnectStep

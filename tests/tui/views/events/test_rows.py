@@ -7,10 +7,11 @@ import pytest
 
 from ktui.adapters.cluster.events import SourceName, SourceState
 from ktui.adapters.cluster.model import Mode
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.timeline.event_group import TimelineSnapshot
 from ktui.tui.cells.values import cell_value
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.lists.slices import SlicedRun, Steps
+from ktui.tui.lists.slices import SlicedRun
 from ktui.tui.text.times import TimeFormatter
 from ktui.tui.views.events.rows import (
     COLUMNS,

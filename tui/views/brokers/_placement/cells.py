@@ -7,8 +7,9 @@ from collections.abc import Collection, Iterable
 from itertools import groupby
 from typing import Final, NamedTuple
 
+from ktui.adapters.common.formats import counted
 from ktui.tui.cells.partition_cells import GONE, LAGS, SILENT
-from ktui.tui.text.formats import counted, number
+from ktui.tui.text.formats import number
 from ktui.tui.views.brokers._placement.replicas import Role
 from ktui.widgets.text.cells import Line, TextRun, Tone
 from ktui.widgets.text.fitting import cell_width

@@ -8,8 +8,8 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import Broker, ClusterSnapshot
 from ktui.adapters.cluster.problems.node_states import broker_health
+from ktui.adapters.common.formats import counted
 from ktui.frozen import frozen
-from ktui.tui.text.formats import counted
 from ktui.tui.text.node_states import node_symbol
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.columns import GAP

@@ -9,13 +9,13 @@ from typing import Final
 from textual import on
 from textual.containers import Vertical
 
+from ktui.adapters.common.steps import Steps
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
 from ktui.tui.lists.selection import TopicSelector
-from ktui.tui.lists.slices import Steps
 from ktui.tui.text._partition_states import topic_state_text
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.brokers._placement import cells

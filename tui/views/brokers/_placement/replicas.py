@@ -10,8 +10,8 @@ from typing import Final, TypeAlias
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, Partition, column, partition_at
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
 from ktui.tui.cells.partition_cells import BrokerStates, _is_displaced, _replica_state, _ReplicaState
-from ktui.tui.lists.slices import Steps
 
 _PARTITIONS_PER_STEP: Final = 50
 

@@ -11,11 +11,11 @@ from ktui.adapters.cluster._partition_states import State, summarize_topic
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.problems.stalls import Stalls
 from ktui.adapters.cluster.topics import Topic, TopicChunk, TopicMap
-from ktui.adapters.common.steps import sorted_in_steps
+from ktui.adapters.common.formats import counted
+from ktui.adapters.common.steps import Steps, sorted_in_steps
 from ktui.tui.cells.partition_cells import BrokerStates
-from ktui.tui.lists.slices import Steps, run_steps_sync
+from ktui.tui.lists.slices import run_steps_sync
 from ktui.tui.text._partition_states import topic_state_text
-from ktui.tui.text.formats import counted
 from ktui.tui.text.names import short_name
 from ktui.tui.views.brokers._placement import cells
 from ktui.tui.views.brokers._placement.columns import Layout

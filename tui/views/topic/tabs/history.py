@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.steps import Steps
 from ktui.adapters.timeline.event_group import EMPTY_TIMELINE
 from ktui.tui.actions.page_stack import Location, ScreenName
 from ktui.tui.console._saved.history import TimelineWithHistory
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.rebuild import IncrementalRebuilder
-from ktui.tui.lists.slices import Steps
 from ktui.tui.views.events.rows import EventTimeFormat
 from ktui.tui.views.messages import Navigate
 from ktui.tui.views.topic import history_rows as topic_history
