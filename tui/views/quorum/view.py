@@ -45,7 +45,7 @@ class QuorumView(TableView):
         "The controller quorum: its leader, voters and replication lag.",
         (
             ("voter", "a controller that votes; observers only follow the log"),
-            ("DIRECTORY ID", "identifies a node's disk; a static quorum's voters have none"),
+            ("DIRECTORY ID", "identifies a node's disk; static voters have none"),
             ("LAG", "metadata log records that the node has not fetched yet"),
             ("LAST SEEN", "when the node last caught up (no leader: last responded)"),
             ("Committed", "records stored by a majority, which cannot be lost"),
