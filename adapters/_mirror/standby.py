@@ -6,9 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final, NamedTuple, TypeAlias
 
-from ktui.adapters.cluster._mirror_topics import (
-    remote_topic,
-)
+from ktui.adapters.cluster._mirror_topics import remote_topic
 from ktui.adapters.groups.health import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.snapshot import EMPTY_GROUPS, GroupsSnapshot

@@ -6,13 +6,16 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters._mirror import checkpoints
 from ktui.adapters._mirror.checkpoints import mark_standby_groups
 from ktui.adapters._mirror.incoming import NO_FLOWS
+from ktui.adapters._mirror.logs import CompactedLog, LogEntry
 from ktui.adapters._mirror.poller import FlowPoller
 from ktui.adapters._mirror.standby import Checkpointed, StandbyMarker, as_standby
 from ktui.adapters.groups.model import GroupDetail, GroupPartition, LagStatus
 from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.snapshot import GroupsSnapshot
+from ktui.adapters.records.decoding._mirror_records import Checkpoint
 from ktui.tui.cells.lag_cells import is_behind, status_cell
 from tests.tui.builders import NOW, kraft, small, topic
 
@@ -51,6 +54,23 @@ def test_a_standby_group_keeps_its_lag_but_is_not_a_problem():
     assert (detail.lag, status_cell(detail).text, is_behind(detail)) == (4, "standby", False)
     assert [len(GroupProblems().detect(each, small())) for each in (view, marked)] == [1, 0]
     assert marker.mark(replace(view, revision=1), CHECKPOINTED).details["billing"] is detail
+
+
+@pytest.mark.parametrize(
+    ("translated", "is_latest", "source"),
+    [(5, True, "eu"), (8, True, "eu"), (2, True, None), (2, False, "eu")],
+)
+async def test_a_command_sees_that_a_group_has_consumed_beyond_its_checkpoint(
+    translated, is_latest, source, monkeypatch
+):
+    async def read_compacted(*_: object) -> CompactedLog[Checkpoint]:
+        checkpoint = Checkpoint("billing", "eu.orders", 0, 9, translated)
+        return CompactedLog((LogEntry(checkpoint, 1, is_latest),), is_latest)
+
+    monkeypatch.setattr(checkpoints, "read_compacted", read_compacted)
+    topics = kraft([topic("eu.checkpoints.internal")]).topics
+    marked = await mark_standby_groups(None, topics, ["billing"], {"billing": stopped("eu.orders")})
+    assert marked["billing"].standby_of == source
 
 
 async def test_a_cluster_without_mirror_maker_gets_no_requests():
