@@ -12,15 +12,18 @@ from typing import Any
 import pytest
 
 from ktui.adapters._mirror.check import MirrorCheck
+from ktui.adapters._mirror.incoming import FlowHeartbeat, IncomingFlows
 from ktui.adapters._mirror.model import MirrorReport
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
 from ktui.tui.views._mirror import monitor
 from ktui.tui.views._mirror.view import PERIOD_S
+from tests.adapters.recordings.derived.recorded_cluster import RecordedCluster
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
 from tests.tui.mirror_report import MIRROR_REPORT
+from tests.tui.views.test_replay import replay
 
 CLUSTER = SimpleNamespace(
     pool=None, target=ConnectionConfig(name="standby"), pictures=SimpleNamespace(snapshot=small)
@@ -104,3 +107,17 @@ async def test_a_console_that_cannot_switch_clusters_reaches_no_other_profile(pe
 async def test_an_unknown_profile_is_named() -> None:
     async with opened("mirror prd", "there is no profile prd") as ui:
         assert "billing" not in ui.text
+
+
+async def test_a_replay_shows_a_stopped_flow_but_cannot_check_it(tmp_path: Path) -> None:
+    cluster = RecordedCluster(tmp_path / "r")
+    stopped_at = cluster.now - 600
+    flow = FlowHeartbeat("eu").followed_by(stopped_at, cluster.now - 10).followed_by(stopped_at, cluster.now)
+    cluster.judge._flows = IncomingFlows((flow,))
+    for _ in range(3):
+        cluster.second()
+    cluster.close()
+    async with replay(tmp_path / "r", first_screen="problems") as ui:
+        await ui.until(lambda: "mirroring from eu" in ui.text)
+        await ui.press("enter")
+        await ui.until(lambda: "Not available in a replay." in ui.text)

@@ -139,6 +139,8 @@ class MirrorView(DetailedTableView):
         return (TextRun("Mirror", Tone.TITLE), TextRun(peer + checked, Tone.MUTED))
 
     def empty_text(self, model: RowModel) -> str:
+        if self.state.player is not None:
+            return "Not available in a replay. This screen needs a live cluster."
         if self.reader.error is not None:
             return f"Cannot check the flows: {safe(str(self.reader.error)).rstrip('.')}."
         if (result := self._result) is None:
