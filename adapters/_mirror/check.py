@@ -2,22 +2,30 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
+from contextlib import suppress
+from math import inf
 from typing import Final
 
 from ktui.adapters._mirror.evidence import EvidenceReader
 from ktui.adapters._mirror.groups import ClusterGroups, read_cluster_groups
-from ktui.adapters._mirror.incoming import STOPPED_AFTER_S
+from ktui.adapters._mirror.heartbeats import follow_heartbeats
+from ktui.adapters._mirror.incoming import CLOCK_TOLERANCE_S, STOPPED_AFTER_S, FlowHeartbeat
 from ktui.adapters._mirror.model import Flow, MirrorReport
 from ktui.adapters._mirror.pairing import PairedFlow, flows_between, flows_into
 from ktui.adapters._mirror.readiness import FailoverForecast
 from ktui.adapters._mirror.topics import read_progress
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters._topic_diff.unchecked import Unchecked
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.cluster._mirror_topics import worker_group_alias
 from ktui.adapters.common.concurrency import gather_pair
+from ktui.adapters.common.errors import AdapterError
 
 _STOPPED_WITHOUT_WORKERS_AFTER_S: Final = 5.0
+_SECOND_READ_AFTER_S: Final = 3.0
+"""The time between two reads of doubtful heartbeats. By default, one is due every second."""
 
 
 class MirrorCheck:
@@ -39,16 +47,17 @@ class MirrorCheck:
         flows = []
         for flow in paired:
             progress = await read_progress(source, target, flow, unchecked)
-            is_running = _is_running(flow, on_target)
+            is_running, heartbeat = await check_running(target.client, flow, on_target)
             if is_running is None:
-                unchecked.add("heartbeats", target.name, f"none has arrived from {flow.alias}")
+                clock = "" if heartbeat is None else " just now, and MirrorMaker's clock or this one is wrong"
+                unchecked.add("heartbeats", target.name, f"none has arrived from {flow.alias}{clock}")
             forecast = FailoverForecast(flow, progress, on_target, is_running=bool(is_running))
             flows.append(
                 Flow(
                     flow.alias,
                     flow.target_alias or target.name,
                     is_running,
-                    flow.incoming.heartbeat_age_s,
+                    None if heartbeat is None or is_running is None else heartbeat.age_s,
                     progress.topics,
                     tuple(forecast.groups(on_source)),
                     has_source=source is not None,
@@ -66,12 +75,26 @@ class MirrorCheck:
         return await flows_between(source, target, at_source, at_target)
 
 
-def _is_running(flow: PairedFlow, on_target: ClusterGroups) -> bool | None:
-    """Judge by the copied heartbeats and the newest sync. Task states stay RUNNING after a crash, and prove nothing."""
-    heartbeat_age_s = flow.incoming.heartbeat_age_s
-    ages = [time.time() - synced.timestamp_ms / 1000 for synced in flow.syncs.values()]
-    ages += [] if heartbeat_age_s is None else [heartbeat_age_s]
+async def check_running(
+    client: KafkaClient, flow: PairedFlow, on_target: ClusterGroups
+) -> tuple[bool | None, FlowHeartbeat | None]:
+    """Judge by the copied heartbeats and the newest sync. Task states stay RUNNING after a crash, and prove nothing.
+
+    A timestamp that is old or in the future may come from a wrong clock, so a second read looks for a newer heartbeat.
+    """
+    heartbeat = flow.incoming.heartbeat
     has_no_workers = flow.alias in map(worker_group_alias, on_target.idle_workers)
-    if ages and min(ages) <= (_STOPPED_WITHOUT_WORKERS_AFTER_S if has_no_workers else STOPPED_AFTER_S):
-        return True
-    return False if has_no_workers or heartbeat_age_s is not None else None
+    limit_s = _STOPPED_WITHOUT_WORKERS_AFTER_S if has_no_workers else STOPPED_AFTER_S
+    if heartbeat is not None and heartbeat.has_arrived_within(limit_s):
+        return True, heartbeat
+    is_clock_ahead = heartbeat is not None and not heartbeat.age_s
+    sync_ages = (time.time() - synced.timestamp_ms / 1000 for synced in flow.syncs.values())
+    if not is_clock_ahead and -CLOCK_TOLERANCE_S <= min(sync_ages, default=inf) <= limit_s:
+        return True, heartbeat
+    if heartbeat is not None:
+        await asyncio.sleep(heartbeat.read_at + _SECOND_READ_AFTER_S - time.time())
+        with suppress(AdapterError):
+            heartbeat = await follow_heartbeats(client, heartbeat) or heartbeat
+        if heartbeat.arrived_at is not None:
+            return True, heartbeat
+    return False if has_no_workers or (heartbeat is not None and not is_clock_ahead) else None, heartbeat

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import time
 from collections import defaultdict
 from collections.abc import Awaitable, Mapping
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, TypeAlias
 
 from ktui.adapters._mirror.followers import LatestRecords, LogFollower, SyncedPartition, SyncHistory
-from ktui.adapters._mirror.heartbeats import read_heartbeats
+from ktui.adapters._mirror.heartbeats import follow_heartbeats, read_heartbeats
+from ktui.adapters._mirror.incoming import FlowHeartbeat
 from ktui.adapters._mirror.logs import read_compacted
 from ktui.adapters._topic_diff.side import Side
 from ktui.adapters._topic_diff.unchecked import Unchecked
@@ -38,7 +38,7 @@ class IncomingFlow:
     positions: dict[TopicPartition, CopiedOffset] = field(default_factory=dict)
     checkpoints: list[Checkpoint] | None = field(default_factory=list)
     """None if they could not be read."""
-    heartbeat_age_s: float | None = None
+    heartbeat: FlowHeartbeat | None = None
 
 
 @dataclass
@@ -90,7 +90,7 @@ class EvidenceReader:
         if log is MirrorLog.CHECKPOINTS:
             return self._read_checkpoints(side, topic, found.incoming[alias])
         if log is MirrorLog.HEARTBEATS and "." not in alias:  # `b.a.heartbeats` took two hops.
-            return _read_heartbeat_age(side, topic, found.incoming[alias])
+            return _read_heartbeat(side, alias, found.incoming[alias])
         if log is None and "offset" in topic.name.lower() and not topic.belongs_to_kafka:
             return self._read_worker_offsets(side, topic, found)
         return None
@@ -126,6 +126,5 @@ async def _read_aliases(side: Side, found: ClusterEvidence) -> None:
     found.aliases |= {beat.target for beat in await read_heartbeats(side.client, HEARTBEATS_TOPIC)}
 
 
-async def _read_heartbeat_age(side: Side, topic: Topic, flow: IncomingFlow) -> None:
-    if heartbeats := await read_heartbeats(side.client, topic.name):
-        flow.heartbeat_age_s = max(0.0, time.time() - max(beat.timestamp_ms for beat in heartbeats) / 1000)
+async def _read_heartbeat(side: Side, alias: str, flow: IncomingFlow) -> None:
+    flow.heartbeat = await follow_heartbeats(side.client, FlowHeartbeat(alias))

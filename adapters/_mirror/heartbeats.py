@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import time
 from typing import Final
 
+from ktui.adapters._mirror.incoming import FlowHeartbeat
 from ktui.adapters._mirror.logs import read_compacted
 from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.cluster._mirror_topics import MirrorLog, MirrorTopic
 from ktui.adapters.records.decoding._mirror_records import Heartbeat, decode_heartbeat
 
 _RECORDS: Final = 50
@@ -19,3 +22,11 @@ async def read_heartbeats(client: KafkaClient, topic: str) -> list[Heartbeat]:
     return [
         entry.value for entry in (await read_compacted(client, topic, decode_heartbeat, _RECORDS)).entries
     ]
+
+
+async def follow_heartbeats(client: KafkaClient, before: FlowHeartbeat) -> FlowHeartbeat | None:
+    """Return a flow's state after another read, or None if it never had a heartbeat. Raises AdapterError."""
+    heartbeats = await read_heartbeats(client, MirrorTopic(MirrorLog.HEARTBEATS, before.source).name)
+    # If retention has removed them, the flow has not recovered.
+    written_at = max((beat.timestamp_ms / 1000 for beat in heartbeats), default=before.written_at)
+    return None if written_at is None else before.followed_by(written_at, time.time())

@@ -15,6 +15,8 @@ MIRROR_FLOWS: Final = "mirror flows"
 """The name of the gap in `not_known` while a flow's heartbeats cannot be judged."""
 STOPPED_AFTER_S: Final = 60.0
 """The age of the newest copied heartbeat from which a flow counts as stopped. By default, one is due every second."""
+CLOCK_TOLERANCE_S: Final = 5.0
+"""How far a timestamp may be in the future, and still show that something happened just now."""
 ABANDONED_AFTER_S: Final = 7 * 86_400.0
 
 
@@ -28,29 +30,36 @@ class FlowHeartbeat:
     read_at: float = 0.0
     arrived_at: float | None = None
     """When ktui last saw a newer heartbeat arrive, or None if it never has."""
-    is_first_read: bool = True
+    first_read_at: float = 0.0
 
     def followed_by(self, written_at: float, now: float) -> FlowHeartbeat:
         """Return the state after another read, whose newest heartbeat has this timestamp."""
         if self.written_at is None:
-            return FlowHeartbeat(self.source, written_at, now)
+            return FlowHeartbeat(self.source, written_at, now, first_read_at=now)
         arrived_at = self.arrived_at if written_at == self.written_at else now
-        return FlowHeartbeat(self.source, written_at, now, arrived_at, is_first_read=False)
+        return FlowHeartbeat(self.source, written_at, now, arrived_at, self.first_read_at)
 
     @property
     def age_s(self) -> float | None:
-        return None if self.written_at is None else max(0.0, self.read_at - self.written_at)
+        """The age by the heartbeat's timestamp, but at least the time for which ktui has seen no newer one."""
+        if self.written_at is None:
+            return None
+        return self.read_at - min(self.written_at, self.arrived_at or self.first_read_at)
 
     @property
     def is_running(self) -> bool | None:
         """Return whether heartbeats arrive. An old timestamp alone could come from a wrong clock or a late flow."""
-        if self.age_s is None:
+        return self.has_arrived_within(STOPPED_AFTER_S)
+
+    def has_arrived_within(self, limit_s: float) -> bool | None:
+        """Return whether a heartbeat arrived this recently, or None if only another read can tell."""
+        if self.written_at is None:
             return None
         if self.arrived_at is not None:
-            return self.read_at - self.arrived_at < STOPPED_AFTER_S
-        if self.age_s < STOPPED_AFTER_S:
-            return True
-        return None if self.is_first_read else False
+            return self.read_at - self.arrived_at < limit_s
+        if (self.age_s or 0.0) >= limit_s:
+            return None if self.read_at == self.first_read_at else False
+        return None if self.written_at > self.first_read_at + CLOCK_TOLERANCE_S else True
 
 
 @frozen(eq=False)
@@ -66,13 +75,18 @@ class IncomingFlows:
             flow.is_running is not None or limits.ignores(_stopped_flow(flow.source)) for flow in self.flows
         )
 
+    def is_judged(self, source: str | None) -> bool:
+        """Return whether the flow from a source is known to run, to have stopped, or to be gone."""
+        return all(flow.is_running is not None for flow in self.flows if flow.source == source)
+
     def problems(self) -> Iterator[Problem]:
         """Yield a warning for each flow that has stopped, or only a note if it did so long ago."""
         for flow in self.flows:
             if flow.is_running is False:
                 is_abandoned = (flow.age_s or 0.0) >= ABANDONED_AFTER_S
                 severity = Severity.NOTE if is_abandoned else Severity.AMBER
-                yield _stopped_flow(flow.source, severity, flow.arrived_at or flow.written_at)
+                since = flow.arrived_at or min(flow.written_at or 0.0, flow.first_read_at)
+                yield _stopped_flow(flow.source, severity, since)
 
 
 def _stopped_flow(source: str, severity: Severity = Severity.AMBER, since: float | None = None) -> Problem:

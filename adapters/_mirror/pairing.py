@@ -74,7 +74,7 @@ def _worker_aliases(target: Side) -> set[str]:
 
 
 def _has_records(incoming: IncomingFlow) -> bool:
-    return bool(incoming.positions or incoming.checkpoints) or incoming.heartbeat_age_s is not None
+    return bool(incoming.positions or incoming.checkpoints) or incoming.heartbeat is not None
 
 
 async def _find_flow(

@@ -9,11 +9,11 @@ from math import inf
 from typing import Final
 
 from ktui.adapters._mirror.checkpoints import read_checkpointed
-from ktui.adapters._mirror.heartbeats import read_heartbeats
+from ktui.adapters._mirror.heartbeats import follow_heartbeats
 from ktui.adapters._mirror.incoming import NO_FLOWS, FlowHeartbeat, IncomingFlows
 from ktui.adapters._mirror.standby import CheckpointedGroups, as_standby, lacks_consumers
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.cluster._mirror_topics import MirrorLog, MirrorTopic, aliases_of, heartbeat_sources
+from ktui.adapters.cluster._mirror_topics import MirrorLog, aliases_of, heartbeat_sources
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.concurrency import gather_all
@@ -75,15 +75,11 @@ class FlowPoller:
         if time.monotonic() - self._denied_at.get(source, -inf) < _SLOW_PERIOD_S:
             return FlowHeartbeat(source)
         try:
-            heartbeats = await read_heartbeats(self._client, MirrorTopic(MirrorLog.HEARTBEATS, source).name)
+            return await follow_heartbeats(self._client, before)
         except AdapterError as error:
             if error.kind is FailureKind.DENIED:
                 self._denied_at[source] = time.monotonic()
             return before if time.time() - before.read_at < _MAX_FAILING_S else FlowHeartbeat(source)
-        if heartbeats:
-            return before.followed_by(max(beat.timestamp_ms for beat in heartbeats) / 1000, time.time())
-        # Retention has removed them, which does not mean that the flow has recovered.
-        return None if before.written_at is None else before.followed_by(before.written_at, time.time())
 
     async def _read_checkpoints(self) -> CheckpointedGroups:
         known, details = self._view.checkpointed, self._groups().details

@@ -6,8 +6,8 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from enum import StrEnum
 from typing import Final
 
-from ktui.adapters._mirror.incoming import MIRROR_FLOWS
 from ktui.adapters.alerts.model import BLIND, Sighting
+from ktui.adapters.cluster._mirror_topics import MirrorLog, MirrorTopic
 from ktui.adapters.cluster.disks import growth, reassignment_progress
 from ktui.adapters.cluster.health import CLASSES_WORST_FIRST, PartitionClass, PartitionHealth
 from ktui.adapters.cluster.model import (
@@ -164,7 +164,7 @@ def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sig
                 problem.severity,
                 PENDING_PERIODS_S[problem.kind],
                 annotate(problem) if problem.counts else {},
-                about.group or about.topic if about.broker is None else str(about.broker),
+                _alert_subject(problem),
                 problem.since,
                 problem.since if problem.kind in _LISTED_LATE else None,
                 is_explained=not problem.counts,
@@ -173,6 +173,14 @@ def problem_sightings(picture: ClusterState, annotate: Annotate) -> Iterator[Sig
                 related=() if sink_group is None else ((ProblemKind.GROUP_STUCK, sink_group),),
                 critical_hold_s=_critical_pending_period_s(problem, flapping),
             )
+
+
+def _alert_subject(problem: Problem) -> str | None:
+    """Return the broker, group, topic or flow whose recovery resolves the problem's alert."""
+    about = problem.about
+    if problem.kind is ProblemKind.MIRROR_STOPPED:
+        return about.place
+    return about.group or about.topic if about.broker is None else str(about.broker)
 
 
 def _critical_pending_period_s(problem: Problem, flapping: Container[int | None]) -> float | None:
@@ -269,7 +277,8 @@ def is_confirmed_recovered(
             picture.latency.has_recovered(each.id) for each in snapshot.brokers if str(each.id) == subject
         )
     if kind == ProblemKind.MIRROR_STOPPED:
-        return {MIRROR_FLOWS, "topics"}.isdisjoint(not_known)
+        is_hidden = MirrorTopic(MirrorLog.HEARTBEATS, subject or "").name in hidden
+        return "topics" not in not_known and not is_hidden and picture.flows.is_judged(subject)
     if kind == ProblemKind.NO_CONTROLLER:
         return snapshot.controller is not None
     if kind == ProblemKind.CONTROLLER_MISSING:

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 
 from ktui.adapters._mirror.incoming import MIRROR_FLOWS, FlowHeartbeat, IncomingFlows
+from ktui.adapters.alerts.causes import is_confirmed_recovered, problem_sightings
+from ktui.adapters.alerts.tracker import AlertTracker
 from ktui.adapters.live.problem_detector import ProblemDetector
+from ktui.adapters.live.state_publisher import ClusterState
 from ktui.adapters.problems.limits import ProblemLimits
 from ktui.adapters.problems.model import ProblemKind, Severity
 from tests.tui.builders import NOW, small
@@ -39,6 +44,8 @@ def check(flow: FlowHeartbeat, *ignore: str):
         pytest.param([0, *[10] * 6], True, id="silent-for-50-s"),
         pytest.param([0, *[10] * 7], False, id="silent-for-60-s"),
         pytest.param([3600, *[3610] * 7], False, id="clock-ahead"),
+        pytest.param([3600, 3600], None, id="clock-ahead-and-no-arrival-yet"),
+        pytest.param([3600] * 7, False, id="clock-ahead-and-stopped-before-the-first-read"),
         pytest.param([-600, -600, 20], True, id="restarted"),
     ],
 )
@@ -55,3 +62,24 @@ def test_unreadable_heartbeats_are_unknown_unless_the_flow_is_ignored():
     assert check(FlowHeartbeat("eu")) == ([], True)
     assert check(FlowHeartbeat("eu"), "mirror-stopped:eu") == ([], False)
     assert check(after(-600, -600), "mirror-stopped") == ([], False)
+
+
+@pytest.mark.parametrize(
+    ("later", "hidden", "is_resolved"),
+    [
+        pytest.param([after(-1)], (), True, id="running-again"),
+        pytest.param([after(-1), FlowHeartbeat("us")], (), True, id="another-flow-is-unreadable"),
+        pytest.param([], (), True, id="heartbeats-deleted"),
+        pytest.param([FlowHeartbeat("eu")], (), False, id="unreadable"),
+        pytest.param([], ("eu.heartbeats",), False, id="hidden-by-an-acl"),
+    ],
+)
+def test_the_alert_resolves_only_on_evidence_about_its_own_flow(later, hidden, is_resolved):
+    detector, tracker, snapshot, changes = ProblemDetector(), AlertTracker("standby"), small(), []
+    for second in range(0, 400, 10):
+        flows = detector._flows = IncomingFlows((after(-600, -600),) if second < 200 else tuple(later))
+        state = ClusterState(snapshot, problems=detector.check(snapshot, now=NOW + second), flows=flows)
+        is_recovered = partial(is_confirmed_recovered, picture=state, watched_s=3_600, hidden=hidden)
+        alerts = tracker.update(problem_sightings(state, lambda _: {}), is_recovered, NOW + second)
+        changes += [bool(alert.ends_at) for alert in alerts if alert.key == "mirror-stopped:eu"]
+    assert changes == ([False, True] if is_resolved else [False])
