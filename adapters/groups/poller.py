@@ -9,6 +9,7 @@ import asyncio
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
+from math import inf
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
@@ -17,6 +18,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.offsets.wire import MAX_PARTITIONS_PER_REQUEST
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, ReadFailure, broker_location
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups._resting import RestingGroups
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.consumer_search import TopicConsumerSearch
 from ktui.adapters.groups.group_lists import COORDINATOR_SETTLE_S
@@ -66,6 +68,8 @@ PUBLISH_DELAY_S: Final = 0.05
 MAX_HOLD_S: Final = 1.0
 """How long a poller with a `cycle_s` holds results back for a slower broker."""
 
+_EARLY_S: Final = 0.005
+"""The time by which a job may start early, so that the jobs of all brokers share a wake-up."""
 _COMMIT_PATTERNS_JOB: Final = CoordinatorJob(JobKind.HABITS, -1)
 
 
@@ -89,6 +93,8 @@ class GroupPoller:
         self.cycle_s: float | None = None
         """The interval of an unattended poller, which saves CPU time by handling all brokers' responses together."""
         self._held_since: float | None = None
+        self._next_job_at = inf
+        """The time at which the first of the periodic jobs that were not yet due becomes due."""
         self._next_cycle_at: dict[int, float] = {}
         self._pool = pool
         self._store = GroupStore()
@@ -108,6 +114,7 @@ class GroupPoller:
         self._priority_schedule = GroupPollSchedule(PRIORITY_CYCLE_S)
         self._priority_groups: set[str] = set()
         """Off-screen groups that are new or may be stuck. Their members and first unread records are read too."""
+        self._resting = RestingGroups()
         self._consumer_search: TopicConsumerSearch | None = None
         self._on_view = on_view
         self._read_patterns = read_habits
@@ -144,6 +151,7 @@ class GroupPoller:
         """Poll all visible data again immediately."""
         self._jobs.forget(*JobKind)
         self._next_cycle_at.clear()
+        self._resting.clear()
         self._wakeup.set()
 
     async def run(self) -> None:
@@ -164,10 +172,16 @@ class GroupPoller:
 
     def _step_s(self) -> float:
         """Return the longest time until the scheduler runs again."""
+        now = time.monotonic()
+        tick_s = next_cycle_at(now, IDLE_STEP_S) - now  # The other pollers wake up then anyway.
         if self.cycle_s is not None:
-            now = time.monotonic()
-            return next_cycle_at(now, IDLE_STEP_S) - now
-        return self.idle_step_s if self._interest.is_nothing else STEP_S
+            return tick_s
+        if self._interest.is_nothing:
+            return self.idle_step_s
+        if not self.view.is_listed:
+            return STEP_S
+        batch_s = max(STEP_S, min(self.rounds._wait_s(), self._priority_schedule._wait_s()))
+        return min(tick_s, batch_s, self._next_job_at - now)
 
     async def _publish_held_results(self) -> None:
         """Publish the results of a cycle once it is complete, or has waited long enough for a slow broker."""
@@ -182,7 +196,7 @@ class GroupPoller:
 
     def _start_due_jobs(self) -> None:
         """Start every polling job that is due."""
-        is_idle = self._interest.is_nothing
+        is_idle, self._next_job_at = self._interest.is_nothing, inf
         if is_idle and not self._priority_groups and time.monotonic() < self.rounds.due_at:
             return
         brokers = self._live_broker_ids()
@@ -222,6 +236,8 @@ class GroupPoller:
         )
         for schedule, groups, excluded in schedules:
             batch = schedule.next(groups, self._interest.groups | excluded, is_free, self.pace)
+            if schedule is self.rounds:
+                batch = [group for group in batch if not self._resting.is_resting(group)]
             if batch:
                 broker = batch[0].coordinator
                 schedule.spend(len(batch), self.pace)
@@ -284,8 +300,11 @@ class GroupPoller:
         )
 
     def _is_due(self, job: CoordinatorJob, period_s: float) -> bool:
-        """Return whether the job is not running and its interval, scaled by `pace`, has elapsed."""
-        return not self._jobs.is_running(job) and self._jobs.age_s(job) >= period_s * max(1.0, self.pace)
+        """Return whether the job is not running and its interval has elapsed, and otherwise note when it will."""
+        wait_s = period_s * max(1.0, self.pace) - self._jobs.age_s(job)
+        if wait_s > _EARLY_S:
+            self._next_job_at = min(self._next_job_at, time.monotonic() + wait_s)
+        return wait_s <= _EARLY_S and not self._jobs.is_running(job)
 
     def _live_broker_ids(self) -> list[int]:
         """Return the IDs of all brokers that are not missing."""
@@ -437,6 +456,9 @@ class GroupPoller:
         """
         is_priority = schedule is self._priority_schedule
         reports = await self._fetch_reports(broker, groups, with_members=is_priority)
+        self._resting.drop_expired()
+        for name, report in reports.items():
+            self._resting.observe(name, self._store.offsets_of(name), report.offsets or {})
         await self._store.write(
             self._store.groups_in_steps(reports, time.time(), shows=False, has_members=is_priority)
         )

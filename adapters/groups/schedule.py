@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable
+from math import inf
 from typing import Final
 
 from ktui.adapters.groups.model import GroupListing
@@ -82,6 +83,14 @@ class GroupPollSchedule:
         if not rest:
             del self._remaining[broker]
         return [group for group in batch if group.name not in shown]
+
+    def _wait_s(self) -> float:
+        """Return the seconds until the next batch is due, or infinity if there were no groups to start a cycle."""
+        now = time.monotonic()
+        if self._remaining:
+            return self.due_at - now
+        starts_at = max(self.due_at, self._ends_at)
+        return starts_at - now if starts_at > now else inf
 
     def spend(self, partitions: int, pace: float) -> None:
         """Delay the next batch in proportion to the number of partitions just queried."""

@@ -118,13 +118,12 @@ class LatencySnapshot:
     """The cause of each broker's latest warning, even if it has ended."""
 
     def is_like(self, other: LatencySnapshot) -> bool:
-        """Return whether the verdicts, metrics and whole milliseconds are the same in both snapshots."""
+        """Return whether the verdicts, metrics and errors are the same. Response times vary with every probe."""
         return self is other or self._essentials() == other._essentials()
 
     def _essentials(self) -> list[object]:
         return [
-            (each.broker, each.is_slow, each.activity, each.response and round(each.response.median_ms))
-            for each in self.brokers.values()
+            (each.broker, each.is_slow, each.activity, each.response_error) for each in self.brokers.values()
         ]
 
     def has_recovered(self, broker: int) -> bool:

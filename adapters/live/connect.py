@@ -143,9 +143,12 @@ class LiveCluster(Generic[Maker]):
         from ktui.adapters.groups.poller import GroupPoller
 
         snapshot = self.pictures.snapshot
-        return GroupPoller(
+        poller = GroupPoller(
             self.pool, snapshot, self.pictures.take_groups, CommitPatternReader(self.pool, snapshot)
         )
+        poll = self.poll
+        poller._resting.is_topic_idle = lambda topic: poll.state.may_rest and poll.rates._is_topic_idle(topic)
+        return poller
 
     @cached_property
     def transactions(self) -> TransactionPoller:

@@ -84,7 +84,7 @@ class ClusterState:
         )
 
     def is_only_later(self, before: ClusterState) -> bool:
-        """Return whether everything except the snapshot is unchanged, apart from the time of the rates."""
+        """Return whether everything except the snapshot is unchanged, apart from times and response times."""
         return (
             self.groups is before.groups
             and self.timeline is before.timeline
@@ -180,11 +180,15 @@ class StatePublisher(SnapshotPublisher):
         self._listeners = [other for other in self._listeners if other is not listener]
 
     def take_rates(self, view: RatesSnapshot) -> None:
-        """Store new rates, pass them to the listeners, and schedule a new cluster state."""
-        self._rates = view
+        """Store new rates, pass them to the listeners, and schedule a new cluster state.
+
+        In an idle console, they wait for the state of the next broker poll, but never for more than one tick.
+        """
+        before, self._rates = self._rates, view
         for listener in self._listeners:
             listener.rates(view)
-        self._schedule_update()
+        if not (self._uses_worker_thread and self.picture.rates is before and view._is_only_later(before)):
+            self._schedule_update()
 
     def take_groups(self, view: GroupsSnapshot) -> None:
         """Store new consumer group data and schedule a new cluster state."""
@@ -202,9 +206,11 @@ class StatePublisher(SnapshotPublisher):
         self._schedule_update()
 
     def take_latency(self, view: LatencySnapshot) -> None:
-        """Store the brokers' latency and schedule a new cluster state."""
-        self._latency = view
-        self._schedule_update()
+        """Store the brokers' latency. The console builds a state every second, so only a verdict needs one now."""
+        before, self._latency = self._latency, view
+        has_verdict = view.slow_brokers or before.slow_brokers or not view.is_like(before)
+        if has_verdict or not self._uses_worker_thread:
+            self._schedule_update()
 
     def _take_flows(self, view: IncomingFlows) -> None:
         self._flows = view

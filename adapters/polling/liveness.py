@@ -12,7 +12,7 @@ from itertools import count
 from typing import Final
 
 from ktui.adapters.client.connections.lane import Lane
-from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.api_versions import ping
 from ktui.adapters.common.errors import AdapterError, ConnectError
 from ktui.adapters.polling.each_controller import is_node_responding
 from ktui.adapters.polling.poller import QUICK_TIMEOUT_S, Poller, PollState
@@ -69,7 +69,7 @@ class LivenessPoller(Poller):
         """Send a probe. A timeout counts only as silence, which excludes latency, logins and ktui's own pauses."""
         pool = self.state.pool
         try:
-            await api_versions(pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S, is_urgent=True))
+            await ping(pool.link(broker, Lane.READ, timeout_s=QUICK_TIMEOUT_S, is_urgent=True))
         except AdapterError as error:
             is_rejected = isinstance(error, ConnectError) and not error.is_silent
             return is_node_responding(error) is False and (is_rejected or pool.silence_s(broker) > 0)

@@ -171,6 +171,10 @@ class RatesSnapshot:
             self._has_recent_traffic or other._has_recent_traffic
         )
 
+    def _is_only_later(self, before: RatesSnapshot) -> bool:
+        """Return whether there has been no traffic since an earlier snapshot, and nothing else has changed."""
+        return self._is_like_within(before, 1) and not any(self.totals.shown)
+
     def _is_like_within(self, other: RatesSnapshot, frames: int) -> bool:
         """Return whether the current rates are the same in both, and no topic has traffic in its last `frames`."""
         return (

@@ -33,10 +33,9 @@ CONSOLES: Final = [
     (CURRENT, "topics"),
     (CPU_REFERENCE, "topics"),
     (CURRENT, "overview"),
-    (CPU_REFERENCE, "overview"),
     (TRAFFIC_REFERENCE, "overview"),
 ]
-SETTLED_S: Final = 45.0
+SETTLED_S: Final = 55.0
 MEASURED_S: Final = 60.0
 LIMIT_FACTOR: Final = 1.25
 
@@ -96,8 +95,8 @@ def usages(tmp_path_factory: pytest.TempPathFactory) -> Usages:
     }
 
 
-@pytest.mark.parametrize("screen", ["topics", "overview"])
-def test_idle_cpu_time_does_not_exceed_the_first_release(usages: Usages, report: Report, screen: str) -> None:
+def test_idle_cpu_time_does_not_exceed_the_first_release(usages: Usages, report: Report) -> None:
+    screen = "topics"  # The Overview animates past traffic, which the first release did not show.
     for version in (CURRENT, CPU_REFERENCE):
         usage = usages[version, screen]
         share = 100 * usage.cpu_s / MEASURED_S

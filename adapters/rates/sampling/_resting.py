@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from math import inf
 
 from ktui.adapters.polling._rest import REST_AFTER_S
 from ktui.adapters.rates.tracker import TopicRateTracker
@@ -19,7 +18,7 @@ def resting_topics(
     idle: list[TopicRateTracker] = []
     queried: set[int] = set()
     for track in tracks:
-        if track.name not in displayed and clock - _idle_since(track) >= REST_AFTER_S:
+        if track.name not in displayed and is_idle(track, clock):
             idle.append(track)
         else:
             queried.update(leader for leader, _ in track.groups)
@@ -32,7 +31,7 @@ def resting_topics(
     return frozenset(resting)
 
 
-def _idle_since(track: TopicRateTracker) -> float:
-    """Return the time from which all samples have been complete and shown no traffic, or infinity."""
+def is_idle(track: TopicRateTracker, clock: float) -> bool:
+    """Return whether all samples of the last `REST_AFTER_S` have been complete and shown no traffic."""
     since = track.activity.idle_since
-    return inf if since is None or track.has_offline_partition else since
+    return since is not None and clock - since >= REST_AFTER_S and not track.has_offline_partition

@@ -19,7 +19,7 @@ from ktui.adapters.polling._rest import REST_AFTER_S, REST_PERIOD_S
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.rates.last_offsets import LastEndOffsets
 from ktui.adapters.rates.meter import TrafficMeter
-from ktui.adapters.rates.sampling._resting import resting_topics
+from ktui.adapters.rates.sampling._resting import is_idle, resting_topics
 from ktui.adapters.rates.sampling.busy_topics import BusyTopics
 from ktui.adapters.rates.sampling.leader_batch import STALE_LEADER, LeaderBatch, build_leader_batches
 from ktui.adapters.rates.sampling.offsets_channel import OffsetsChannels
@@ -108,6 +108,11 @@ class RatesPoller(Poller):
         """Return the last end offsets that were sampled for a topic, or None if it is not sampled every tick."""
         track = self.hot.tracks.get(topic)
         return None if track is None else track.last_end_offsets()
+
+    def _is_topic_idle(self, topic: str) -> bool:
+        """Return whether a topic is sampled and has had no traffic for a while."""
+        track = self.hot.tracks.get(topic)
+        return track is not None and is_idle(track, time.monotonic())
 
     def period_s(self) -> float:
         """Return the tick interval: one second, or longer at a slower pace."""
@@ -306,9 +311,9 @@ class RatesPoller(Poller):
         That requires a sustained absence of traffic, and no topic whose stop is still to be detected.
         """
         due = self._due_batches()
-        is_idle = self.hot.turns == 1 and all(share.is_unchanged_since(began) for share in due)
-        is_idle = is_idle and brokers == self._responding
-        self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_idle else 0
+        is_still = self.hot.turns == 1 and all(share.is_unchanged_since(began) for share in due)
+        is_still = is_still and brokers == self._responding
+        self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_still else 0
         if self._idle_ticks <= SETTLED_TICKS:
             return False
         return self._repeated_ticks > 0 or not any(

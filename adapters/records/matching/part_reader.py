@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 from functools import partial
+from operator import attrgetter
 from typing import Final
 
 from ktui.adapters.common.data_formats import DataFormat
@@ -21,8 +22,9 @@ from ktui.adapters.records.record import Record, TimestampType
 
 _MAX_DIAGNOSED: Final = 100
 """The number of undecodable records that are examined for the reason."""
-_HEAD_BYTES: Final = 24
-"""The length within which every detected value format differs from plain text."""
+_HEAD: Final = slice(24)
+"""The part of a value within which every detected format differs from plain text."""
+_KEY, _VALUE = attrgetter("key"), attrgetter("value")
 _PLAIN_BYTES: Final = b"\t\n\r" + bytes(range(0x20, 0x7F))
 
 
@@ -124,10 +126,10 @@ class PartReader:
         if not self.is_interpreting:
             return True
         if self.part is RecordPart.KEY:
-            joined = b"".join([record.key or b"" for record in records])
+            joined = b"".join(filter(None, map(_KEY, records)))
             has_json = b'"' in joined or b"[" in joined
         else:
-            joined = b"".join([(record.value or b"")[:_HEAD_BYTES] for record in records])
+            joined = b"".join([value[_HEAD] for value in map(_VALUE, records) if value])
             # Python searches backwards in half the time.
             has_json = joined.rfind(b'"schema"') >= 0 or joined.rfind(b'"payload"') >= 0
         if self.form is DataFormat.AUTO and not has_json and not joined.translate(None, _PLAIN_BYTES):

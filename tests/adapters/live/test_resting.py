@@ -16,7 +16,7 @@ from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.polling import _rest, topics
 from ktui.adapters.rates.keys import CLUSTER
 from tests.support.network import simulated_cluster
-from tests.support.network.simulated_cluster import BROKERS, SimulatedCluster, Values
+from tests.support.network.simulated_cluster import BROKERS, GROUP, SimulatedCluster, Values
 
 T = TypeVar("T")
 
@@ -33,6 +33,8 @@ class Console:
         self.brokers = SimulatedCluster(round_trip_s=0.01)
         self.end_offsets = Counter[str]()
         self.out_of_sync: set[str] = set()
+        self.with_groups = False
+        self.committed = 0
         self.fenced: set[int] = set()
         self.requested = Counter[tuple[ApiKey, str]]()
         self._monkeypatch, self._rests = monkeypatch, rests
@@ -43,6 +45,8 @@ class Console:
             ApiKey.METADATA: self._metadata,
             ApiKey.LIST_OFFSETS: self._list_offsets,
             ApiKey.DESCRIBE_CLUSTER: self._describe_cluster,
+            ApiKey.OFFSET_FETCH: self._offset_fetch,
+            ApiKey.LIST_TRANSACTIONS: lambda *_: {},
         }
         monkeypatch.setattr(simulated_cluster, "_HANDLERS", {**simulated_cluster._HANDLERS, **handlers})
 
@@ -60,6 +64,11 @@ class Console:
         rows = [{"name": name, "partitions": [{"offset": self.end_offsets[name]}]} for name in names]
         return {"topics": rows}
 
+    def _offset_fetch(self, request: Any, broker: int) -> Values:
+        self.requested[ApiKey.OFFSET_FETCH, GROUP] += 1
+        topic = {"name": HIDDEN, "partitions": [{"committed_offset": self.committed}]}
+        return {"groups": [{"group_id": GROUP, "topics": [topic]}]}
+
     def _describe_cluster(self, request: Any, broker: int) -> Values:
         brokers = simulated_cluster._brokers()
         return {"brokers": [{**each, "is_fenced": each["broker_id"] in self.fenced} for each in brokers]}
@@ -71,7 +80,7 @@ class Console:
             self.cluster = make_cluster(self.brokers.target)
             self.cluster.poll.state.rests = self._rests
             self.cluster.poll.set_visible_topics([VISIBLE])
-            running = asyncio.create_task(self.cluster.run())
+            running = asyncio.create_task(self.cluster.run(with_groups=self.with_groups))
             try:
                 await asyncio.sleep(SETTLED_S + 0.5)
                 return await scenario()
@@ -129,6 +138,7 @@ def test_only_hidden_idle_topics_are_polled_every_third_second(
     assert console.run(scenario) == expected
 
 
+@pytest.mark.thorough_except("2-False-0", "3-True-0")
 @pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
 @pytest.mark.parametrize(("broker", "is_fenced"), [(1, False), (2, False), (3, True)])
 def test_a_hung_or_fenced_broker_is_noticed_as_soon_as_without_resting(
@@ -150,6 +160,7 @@ def test_a_hung_or_fenced_broker_is_noticed_as_soon_as_without_resting(
     assert detection_s(rests=True) <= detection_s(rests=False)
 
 
+@pytest.mark.thorough_except("0")
 @pytest.mark.parametrize("phase", range(_rest.REST_PERIOD_S))
 def test_a_burst_on_a_resting_topic_is_counted_in_full_and_ends_the_rest(
     monkeypatch: pytest.MonkeyPatch, phase: int
@@ -187,3 +198,26 @@ def test_a_shrunken_isr_is_noticed_and_ends_the_rest(
         assert (await console.polls(HIDDEN))[0] == 6
 
     console.run(scenario)
+
+
+@pytest.mark.parametrize(("change", "polls"), [("nothing", 1), ("traffic", 3), ("commits", 3)])
+def test_an_empty_group_skips_cycles_only_while_nothing_changes_its_lag(
+    monkeypatch: pytest.MonkeyPatch, change: str, polls: int
+) -> None:
+    console = Console(monkeypatch)
+    console.with_groups, console.end_offsets[HIDDEN] = True, 100
+
+    async def pass_minute() -> None:
+        for _ in range(6):
+            console.end_offsets[HIDDEN] += change == "traffic"
+            console.committed += change == "commits"
+            await asyncio.sleep(10)
+
+    async def scenario() -> int:
+        if change == "commits":  # Only a poll reveals them, whereas the rates reveal traffic.
+            await pass_minute()
+        console.requested.clear()
+        await pass_minute()
+        return console.requested[ApiKey.OFFSET_FETCH, GROUP]
+
+    assert console.run(scenario) == polls

@@ -13,6 +13,7 @@ import pytest
 from ktui.adapters.cluster.events import BrokersChanged, ClusterEvent, TopicsReplaced
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.gc_tuning import MIN_OBJECTS_TO_FREEZE
+from ktui.adapters.latency.model import BrokerLatency, LatencySnapshot
 from ktui.adapters.live import state_publisher
 from ktui.adapters.live.state_publisher import BATCH_S, ClusterState, StatePublisher, precompute_totals
 from ktui.adapters.problems.tracker import LATEST_CHANGES, ProblemsSnapshot
@@ -276,3 +277,34 @@ def test_sums_are_made_before_the_screen_has_the_picture() -> None:
     assert {"health", "shares", "_partition_ends", "_topic_ends"} <= vars(
         cluster_state.snapshot.topics
     ).keys()
+
+
+@pytest.mark.parametrize(("is_console", "expected"), [(True, [2, 4]), (False, [1, 2, 3, 4])])
+def test_unchanged_rates_wait_at_most_one_tick_for_a_state_in_the_console(
+    monkeypatch: pytest.MonkeyPatch, is_console: bool, expected: list[int]
+) -> None:
+    revisions: list[int] = []
+
+    async def publish() -> None:
+        sink = StatePublisher(lambda state: revisions.append(state.rates.revision), is_beside=is_console)
+        for revision in range(1, 5):
+            sink.take_rates(replace(EMPTY_RATES, revision=revision))
+            await asyncio.sleep(1)
+
+    run_virtual(publish(), monkeypatch)
+    assert revisions == expected
+
+
+def test_only_a_new_latency_verdict_builds_a_state_in_the_console(monkeypatch: pytest.MonkeyPatch) -> None:
+    errors: list[str | None] = []
+
+    async def publish() -> None:
+        sink = StatePublisher(
+            lambda state: errors.append(state.latency.brokers[1].response_error), is_beside=True
+        )
+        for error in (None, None, "timed out", "timed out"):
+            sink.take_latency(LatencySnapshot({1: BrokerLatency(1, response_error=error)}))
+            await asyncio.sleep(1)
+
+    run_virtual(publish(), monkeypatch)
+    assert errors == [None, "timed out"]

@@ -20,7 +20,7 @@ class Brokers:
     def __init__(self, monkeypatch: pytest.MonkeyPatch, error: AdapterError | None, silence_s: float) -> None:
         self.state, self.error, self.probed = state()[0], error, []
         self.poller = LivenessPoller(self.state, lambda: None)
-        monkeypatch.setattr(liveness, "api_versions", self._respond)
+        monkeypatch.setattr(liveness, "ping", self._respond)
         monkeypatch.setattr(self.state.pool, "silence_s", lambda node: silence_s * (node == 2), raising=False)
 
     async def _respond(self, link: NowhereLink) -> None:
