@@ -24,7 +24,7 @@ from ktui.adapters.common.concurrency import gather_pair
 from ktui.adapters.common.errors import AdapterError
 
 _STOPPED_WITHOUT_WORKERS_AFTER_S: Final = 5.0
-_SECOND_READ_AFTER_S: Final = 3.0
+_SECOND_READ_AFTER_S: Final = 2.0
 """The time between two reads of doubtful heartbeats. By default, one is due every second."""
 
 
