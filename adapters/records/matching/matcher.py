@@ -147,10 +147,7 @@ class DisplayMatcher:
             self.plain_key = None
             if not keys.learn_form(key):
                 return True
-        # The bytes of a number can all be printable by chance.
-        elif not keys.forms and not (
-            self._rewriter.seeks_number and key and len(key) in (4, 8) and not key.isdigit()
-        ):
+        elif not keys.forms and not self._may_hide_numbers(key):
             return False
         if self._typed is None or len(self.filter.conditions) > 1 or not keys.forms <= SEARCHABLE_FORMS:
             return True
@@ -158,6 +155,12 @@ class DisplayMatcher:
         if keys.form is DataFormat.UUID:
             needles.append(self._typed.typed.upper())
         return any(find_last(content, needle, start, end) >= 0 for needle in needles)
+
+    def _may_hide_numbers(self, first_key: bytes | None) -> bool:
+        """Return whether a batch's first key may be a number that is printable by chance, unlike the unchecked rest."""
+        if self._checks_every_record or not (self._rewriter.seeks_number and first_key):
+            return False
+        return len(first_key) in (4, 8) and not first_key.isdigit()
 
     def stored_key(self, key: bytes, samples: Iterable[bytes]) -> bytes | None:
         """Return the bytes that the partitioner hashed for the filter's exact key, or None if they are unknown."""

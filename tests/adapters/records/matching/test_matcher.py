@@ -62,6 +62,19 @@ async def test_a_key_search_still_skips_batches(
     assert len(tested) < 1_020
 
 
+async def test_a_search_for_a_number_skips_batches_with_text_keys_of_four_bytes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    tested, holds = [], Filter.holds
+    monkeypatch.setattr(Filter, "holds", lambda self, one: tested.append(one) or holds(self, one))
+    records = [
+        *(record(n, b"c123", b"paid") for n in range(2_000)),
+        record(2_000, (4711).to_bytes(4), b"paid"),
+    ]
+    assert offsets(await search("4711", records)) == [2_000]
+    assert len(tested) < 1_020
+
+
 @pytest.mark.parametrize(
     "text",
     [".payload.name = Ann", ".payload.name != Ann", ".payload.at > 5", ".payload.at != 86400000",
